@@ -25,7 +25,11 @@ public abstract record LeaseAction
     /// <summary>The holder has the lease from now on.</summary>
     /// <param name="Row">The row as it was taken.</param>
     /// <param name="Term">Identifies this lease term in calls to the machine.</param>
-    public sealed record Grant(StreamLease Row, long Term) : LeaseAction;
+    public sealed record Grant(StreamLease Row, long Term) : LeaseAction
+    {
+        /// <summary>Whether the last holder has crashed.</summary>
+        internal bool FollowsCrash { get; init; }
+    }
 
     /// <summary>Let the holder finish, then call <see cref="LeaseMachine.Yielded"/>.</summary>
     public sealed record Yield(string Key, long Term) : LeaseAction;

@@ -54,11 +54,12 @@ internal sealed class LeaseDecision(LeaseSettings settings, LeaseTableView view,
         var row = seen.Row;
         if (row.Owner == settings.Worker)
         {
-            // Handed over, or this worker's from before: nobody else will have it. One that is still being handed over
-            // is taken when its owner is silent or takes too long.
+            if (seen.FreeSince is not null)
+                return true;
+            // One that is still being handed over is taken when its holder takes too long.
             return row.YieldingOwner is null
-                || seen.FreeSince is not null
-                || now - seen.OwnersSince >= settings.HandoffTimeout;
+                ? SameId.MayTakeAtOnce(seen)
+                : now - seen.OwnersSince >= settings.HandoffTimeout;
         }
 
         // Who cannot read the table finds every lease silent, and would add a refused write for each to its load.

@@ -6,9 +6,11 @@ namespace Divvy.Core.Streams;
 /// added or removed, and workers of the old and the new configuration can run side by side. Only a format that is asked
 /// for moves leases: all are copied, then the originals deleted. A copy is recognised by its counter, so that a move
 /// that was interrupted is finished by the next worker.</para>
-/// <para>Plain keys do not say whose they are. They are of the stream that has no others; if there are several such, of
-/// the one that they fit. Where that leaves a doubt the application has to say it: a checkpoint of another stream could
-/// leave records out.</para>
+/// <para>Leases with plain keys record their stream. If the application no longer reads that stream, they stay as they
+/// are, so that a rollback continues from them.</para>
+/// <para>Those of the Java KCL and of earlier versions record none. They are of the stream that has no others; if there
+/// are several such, of the one that they fit. Where that leaves a doubt the application has to say it: a checkpoint of
+/// another stream could leave records out.</para>
 /// </summary>
 /// <param name="Keys">The keys, after the moves.</param>
 /// <param name="Moves">Leases, each with the copy that takes its place.</param>
@@ -34,6 +36,13 @@ internal sealed record LeaseKeyPlan(
             .Contains(true));
         if (halfMoved is not null && format == LeaseKeyFormat.AsFound)
             return new(keys, [], "a change of the format of its lease keys is not finished: set LeaseKeyFormat");
+        var sources = plain.Select(static lease => lease.Source).OfType<string>().Distinct().ToList();
+        if (sources.Exists(source => !StreamArn.AreSame(source, sources[0])))
+        {
+            return new(keys, [], $"workers began it at the same time for {string.Join(" and ", sources)}: delete its"
+                + " leases, and give each consumer its own ApplicationName");
+        }
+
         var owners = halfMoved is not null ? [halfMoved] : Owners(found, plain, original);
         if (owners.Count > 1)
         {
@@ -43,12 +52,16 @@ internal sealed record LeaseKeyPlan(
 
         var owner = owners.SingleOrDefault();
         if (format == LeaseKeyFormat.AsFound)
-            return new(keys with { Plain = owner?.Name }, []);
+            return new(keys with { Plain = owner?.Name, PlainSource = owner?.Stream.Source }, []);
         if (format == LeaseKeyFormat.MultiStream)
             return new(keys, owner is null ? [] : Copies(plain, keys, owner.Name));
         if (plain.Count > 0 && owner is null)
-            return new(keys, [], "the keys of LeaseKeyFormat SingleStream are taken by leases of another stream");
-        keys = keys with { Plain = found[0].Name };
+        {
+            return new(keys, [], "the keys of LeaseKeyFormat SingleStream are taken by leases of another stream: omit"
+                + " LeaseKeyFormat, or delete those leases");
+        }
+
+        keys = keys with { Plain = found[0].Name, PlainSource = found[0].Stream.Source };
         return new(keys, owner is null || halfMoved is not null ? Copies(found[0].Leases, keys, keys.Plain) : []);
     }
 
@@ -59,6 +72,8 @@ internal sealed record LeaseKeyPlan(
         // Versions that noted no time of creation gave an only stream plain keys, whatever others it had.
         var free = found.FindAll(
             one => one.Leases.TrueForAll(lease => found.Count == 1 && lease.StreamEpoch is null));
+        if (plain.Select(static lease => lease.Source).OfType<string>().FirstOrDefault() is { } source)
+            return free.FindAll(one => StreamArn.AreSame(one.Stream.Source, source));
         if (original is not null)
             return free.FindAll(one => one.Name.Name == original);
         // Those versions also left plain leases behind when a stream got others: a new stream must not inherit them.
@@ -68,9 +83,10 @@ internal sealed record LeaseKeyPlan(
             return possible.Exists(free.Contains) ? possible : [];
         }
 
-        // An only one that they do not fit was made again; its leases are replaced as ever.
+        // Leases of another creation time may be another stream's, so they are kept. Without any time, only the Java
+        // KCL's plain keys can be used, and leases that contradict the stream are replaced.
         if (free.Count == 1)
-            return free.FindAll(one => !one.Stream.IsOlderThan(plain));
+            return free.FindAll(one => !one.Stream.WasCreatedApartFrom(plain));
         var fitting = free.FindAll(one => one.Stream.Fits(plain));
         return fitting.FindAll(one => one.Stream.ShardsFit(plain)) is [var only] ? [only] : fitting;
     }

@@ -39,8 +39,8 @@ public sealed class LeaseMachine
     private TimeSpan nextBeat;
     private TimeSpan decideAt = TimeSpan.MaxValue;
     private TimeSpan? leavingSince;
+    private Standby? standby;
     private bool isReading;
-    private bool isReplaced;
     private bool hasMoreToTake;
     private int takes;
     private long beats;
@@ -61,15 +61,15 @@ public sealed class LeaseMachine
     /// <summary>Nothing is held, and no row is being written or read.</summary>
     public bool IsIdle => holdings.Count == 0 && view.Rows.Values.All(static seen => !seen.IsBusy);
 
-    /// <summary>Another process took this worker's id: nothing is held or taken any more.</summary>
-    public bool IsReplaced => isReplaced;
+    /// <summary>Whether another process has this worker's id. No lease is taken until that process stops.</summary>
+    public bool IsReplaced => standby is not null;
 
     /// <summary>Everybody who takes part, this worker included.</summary>
-    public IReadOnlyList<string> Workers(TimeSpan now) => view.Staying(leavingSince is null && !isReplaced, now);
+    public IReadOnlyList<string> Workers(TimeSpan now) => view.Staying(leavingSince is null && !IsReplaced, now);
 
     /// <summary>Whether this worker runs the shared tasks: it has the lowest id among the workers that are not leaving,
     /// excluding Java KCL workers.</summary>
-    public bool IsFirst(TimeSpan now) => leavingSince is null && !isReplaced && view.IsFirst(now);
+    public bool IsFirst(TimeSpan now) => leavingSince is null && !IsReplaced && view.IsFirst(now);
 
     /// <summary>How many leases the fleet holds although the cap forbids it: <see cref="LeaseCap.Overload"/>.</summary>
     public int Overload(TimeSpan now)
@@ -92,13 +92,13 @@ public sealed class LeaseMachine
             owed.Add(new LeaseAction.ReadTable());
         }
 
-        if (now >= nextBeat && !isReplaced)
+        if (now >= nextBeat && !IsReplaced)
         {
             nextBeat = now + settings.BeatInterval;
             owed.Add(new LeaseAction.Beat(++beats, leavingSince is not null));
         }
 
-        if (leavingSince is null && !isReplaced)
+        if (leavingSince is null && !IsReplaced)
         {
             LookAtComing(now);
             if (now >= decideAt)
@@ -115,7 +115,7 @@ public sealed class LeaseMachine
     {
         if (owed.Count > 0)
             return TimeSpan.Zero;
-        var next = isReplaced ? TimeSpan.MaxValue : nextBeat;
+        var next = IsReplaced ? TimeSpan.MaxValue : nextBeat;
         if (!isReading)
             next = Earlier(next, nextRead);
         foreach (var holding in holdings.Values)
@@ -127,7 +127,7 @@ public sealed class LeaseMachine
 
         if (leavingSince is { } since && holdings.Values.Any(static held => held.Phase == HoldingPhase.Held))
             next = Earlier(next, since + settings.LeaveGrace);
-        if (leavingSince is not null || isReplaced)
+        if (leavingSince is not null || IsReplaced)
             return next;
         foreach (var seen in view.Rows.Values)
         {
@@ -154,6 +154,8 @@ public sealed class LeaseMachine
         nextRead = Later(nextRead, now + settings.RestAfter(now - asked, isCalm ? rows.Count : 0));
         LookForRemoved();
         decideAt = now;
+        if (standby?.IsOver(workers, now) == true)
+            standby = null;
     }
 
     /// <summary>The table could not be read.</summary>
@@ -227,6 +229,10 @@ public sealed class LeaseMachine
             outcome = LeaseOutcome.Applied;
         }
 
+        var mayBeMade = outcome is LeaseOutcome.Applied or LeaseOutcome.Unknown
+            || (row is not null && write.IsMadeIn(row));
+        if (mayBeMade && write.GuardsCounter && view.Rows.TryGetValue(write.Key, out var written))
+            written.OwnCounter = write.After.Counter;
         if (outcome == LeaseOutcome.Applied)
         {
             view.Learn(
@@ -303,12 +309,13 @@ public sealed class LeaseMachine
         }
     }
 
-    /// <summary>Another process has this worker's id.</summary>
+    /// <summary>Another process has this worker's id. The leases are yielded and released, so that the other process
+    /// repeats no record and sees no crash.</summary>
     public void Replaced()
     {
-        isReplaced = true;
-        foreach (var key in holdings.Keys.ToArray())
-            Lose(key, "another process took over this worker's id");
+        standby ??= new Standby(settings);
+        foreach (var (key, holding) in holdings)
+            BeginYield(key, holding);
     }
 
     private void Fence(TimeSpan now)
@@ -317,6 +324,8 @@ public sealed class LeaseMachine
         {
             if (now >= FenceAt(holding))
                 Lose(key, "it could not be renewed in time");
+            else if (standby?.IsHandoffLate(now) == true)
+                Lose(key, "another process took over this worker's id");
         }
     }
 
@@ -381,7 +390,9 @@ public sealed class LeaseMachine
             }
 
             takes += write.Purpose == LeasePurpose.Take ? 1 : 0;
-            view.Rows[write.Key].IsBusy = true;
+            var seen = view.Rows[write.Key];
+            seen.IsBusy = true;
+            seen.IsTakenAfterCrash = SameId.ShowsCrash(seen, settings.Worker);
             owed.Add(new LeaseAction.Write(write));
         }
 
@@ -397,10 +408,11 @@ public sealed class LeaseMachine
         if (now >= FenceAt(holding))
             return; // The answer came so late that others may have taken the lease meanwhile.
         holdings[row.Key] = holding;
-        if (leavingSince is not null || isReplaced)
+        var followsCrash = view.Rows[row.Key].IsTakenAfterCrash;
+        if (leavingSince is not null || IsReplaced)
             holding.Phase = HoldingPhase.Finished;
         else
-            owed.Add(new LeaseAction.Grant(row, terms));
+            owed.Add(new LeaseAction.Grant(row, terms) { FollowsCrash = followsCrash });
     }
 
     private void Confirm(LeaseHolding holding, LeaseWrite write, TimeSpan sent)

@@ -30,6 +30,19 @@ internal sealed class SeenLease(StreamLease row, TimeSpan now)
     /// <summary>This worker has created it at the end of its parent.</summary>
     public bool IsOwnChild { get; set; }
 
+    /// <summary>Whether its last change gave it from one holder to another, or to a re-created stream.</summary>
+    public bool IsHandedOver { get; private set; }
+
+    /// <summary>Whether its counter has changed since this process first saw it.</summary>
+    public bool HasChanged { get; private set; }
+
+    /// <summary>The counter that this process's last write has left, or may have left. Null: it has made none.
+    /// </summary>
+    public long? OwnCounter { get; set; }
+
+    /// <summary>Whether this process's last take was decided on a row whose holder had crashed.</summary>
+    public bool IsTakenAfterCrash { get; set; }
+
     /// <summary>Takes a newer state of the row. What was asked for before the present state was learnt is newer only if
     /// its counter says so; a smaller counter is an older state that arrived late, unless nothing else has come for the
     /// time a lease lasts: then the table was made anew. Counters of leases of two streams of one name say nothing
@@ -42,7 +55,11 @@ internal sealed class SeenLease(StreamLease row, TimeSpan now)
         if (isOfNewerStream)
             FirstSeen = now;
         if (isOfNewerStream || row.Counter != Row.Counter)
+        {
             CounterSince = now;
+            HasChanged = true;
+            IsHandedOver = isOfNewerStream || (Row.Holder is not null && row.Holder != Row.Holder);
+        }
         if (row.Owner != Row.Owner || row.YieldingOwner != Row.YieldingOwner)
             OwnersSince = LookAt = now;
         Row = row;

@@ -8,6 +8,9 @@ namespace Divvy.Core.Streams;
 /// <param name="Epoch">When it was created, in seconds since 1970; null: the service does not say.</param>
 internal sealed record SeenStream(StreamIdentity Given, IReadOnlyList<StreamShard> Shards, long? Epoch)
 {
+    /// <summary>Its ARN, or its name if the service did not describe it.</summary>
+    public string Source { get; init; } = Given.Name;
+
     /// <summary>Whether nothing says that these leases are of another stream.</summary>
     public bool Fits(IReadOnlyList<StreamLease> leases) =>
         !IsOlderThan(leases) && FormerStream.Find(Shards, leases, Epoch).Leases.Count == 0;
@@ -16,6 +19,10 @@ internal sealed record SeenStream(StreamIdentity Given, IReadOnlyList<StreamShar
     /// </summary>
     public bool ShardsFit(IReadOnlyList<StreamLease> leases) =>
         FormerStream.Find(Shards, leases, epoch: null).Leases.Count == 0;
+
+    /// <summary>Whether a lease records another creation time than this stream has.</summary>
+    public bool WasCreatedApartFrom(IReadOnlyList<StreamLease> leases) =>
+        Epoch is not null && leases.Any(lease => lease.StreamEpoch is not null && lease.StreamEpoch != Epoch);
 
     public bool IsOlderThan(IReadOnlyList<StreamLease> leases) => leases.Any(lease => lease.StreamEpoch > Epoch);
 
@@ -27,14 +34,17 @@ internal sealed record SeenStream(StreamIdentity Given, IReadOnlyList<StreamShar
             .OrderByDescending(static some => some.Key!.CreationEpoch).ToList();
         var isWhole = Given.CreationEpoch != 0;
         var epoch = isWhole ? Given.CreationEpoch : Epoch ?? 0;
-        var account = isWhole ? Given.Account : StreamArn.Parse(Given.Name)?.Account;
-        var namesakes = named.FindAll(
-            some => some.Key!.Name == Given.KeyName && (account is null || some.Key.Account == account));
+        var account = isWhole ? Given.Account : StreamArn.Parse(Source)?.Account;
+        var namesakes = named.FindAll(some => some.Key!.Name == Given.KeyName && MayBeIn(account, some.Key));
         var own = namesakes.Find(some => some.Key!.CreationEpoch == epoch)
             ?? namesakes.Find(some => CanCheck(some) && Fits([.. some]));
         account ??= (namesakes.Concat(named).FirstOrDefault()?.Key ?? Given).Account;
         return new StreamIdentity(Given.Name, own?.Key!.Account ?? account, own?.Key!.CreationEpoch ?? epoch);
     }
+
+    /// <summary>A worker that did not know the account has written zeros in its place.</summary>
+    private static bool MayBeIn(string? account, StreamIdentity named) =>
+        account is null || named.Account == account || named.Account.All(static digit => digit == '0');
 
     private bool CanCheck(IEnumerable<StreamLease> leases) =>
         leases.Any(lease => Epoch is not null && lease.StreamEpoch is not null)

@@ -58,6 +58,10 @@ public sealed record StreamLease(string Key)
     /// Every holder starts there, so none skips what arrived before it. Null: the row does not record it.</summary>
     internal long? LatestMs { get; init; }
 
+    /// <summary>The ARN of the stream that a lease with a plain key belongs to, or its name if the service did not
+    /// describe it. Null: the key names the stream, or the Java KCL or an earlier version wrote the row.</summary>
+    internal string? Source { get; init; }
+
     /// <summary>What a lease table's row says about recent crashes. Null: there were none.</summary>
     internal string? CrashEvidence { get; init; }
 

@@ -64,7 +64,8 @@ internal sealed class SimLeaseService(SimWorld world)
     {
         if (!leases.TryGetValue(write.Key, out var row) || !write.Allows(row))
             return new LeaseAnswer(LeaseOutcome.Refused, row);
-        leases[write.Key] = write.ApplyTo(row);
+        // An update leaves alone the attributes that are written apart from it.
+        leases[write.Key] = write.ApplyTo(row) with { CrashEvidence = row.CrashEvidence, Source = row.Source };
         Written?.Invoke(write);
         return new LeaseAnswer(LeaseOutcome.Applied);
     }
@@ -92,6 +93,22 @@ internal sealed class SimLeaseService(SimWorld world)
         if (!leases.TryGetValue(key, out var row) || row.LatestMs is not null)
             return false;
         leases[key] = row with { LatestMs = timeMs };
+        return true;
+    }
+
+    public bool MarkSource(string key, string source)
+    {
+        if (!leases.TryGetValue(key, out var row) || row.Source is not null)
+            return false;
+        leases[key] = row with { Source = source };
+        return true;
+    }
+
+    public bool WriteEvidence(string key, string worker, string? evidence)
+    {
+        if (!leases.TryGetValue(key, out var row) || row.Holder != worker)
+            return false;
+        leases[key] = row with { CrashEvidence = evidence };
         return true;
     }
 

@@ -6,8 +6,16 @@ using Divvy.Streams.Leases.Table;
 namespace Divvy.Simulation.Streams;
 
 /// <summary>The lease tables as one process reaches them.</summary>
-internal sealed class SimLeaseTable(SimLeaseService service, SimProcess process) : ILeaseTable
+internal sealed class SimLeaseTable(SimLeaseService service, SimProcess process) : ILeaseTable, IEvidenceTable
 {
+    public IEvidenceTable Evidence => this;
+
+    Task<CrashEvidence> IEvidenceTable.ReadAsync(string key, CancellationToken cancellationToken) =>
+        CallAsync(() => CrashEvidence.Parse(service.Leases.GetValueOrDefault(key)?.CrashEvidence), cancellationToken);
+
+    public Task<bool> WriteAsync(string key, string worker, CrashEvidence? evidence, CancellationToken cancellationToken) =>
+        CallAsync(() => service.WriteEvidence(key, worker, evidence?.ToString()), cancellationToken);
+
     public Task PrepareAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public Task<IReadOnlyList<StreamLease>> ReadAllAsync(bool isConsistent, CancellationToken cancellationToken) =>
@@ -47,6 +55,9 @@ internal sealed class SimLeaseTable(SimLeaseService service, SimProcess process)
 
     public Task MarkLatestAsync(string key, long timeMs, CancellationToken cancellationToken) =>
         CallAsync(() => service.MarkLatest(key, timeMs), cancellationToken);
+
+    public Task MarkSourceAsync(string key, string source, CancellationToken cancellationToken) =>
+        CallAsync(() => service.MarkSource(key, source), cancellationToken);
 
     public Task DeleteAsync(StreamLease lease, CancellationToken cancellationToken) =>
         CallAsync(() => service.Delete(lease), cancellationToken);

@@ -41,8 +41,9 @@ internal sealed partial class KeySurvey(
     {
         plannedAt = time.GetTimestamp();
         var keys = format == LeaseKeyFormat.MultiStream ? new LeaseKeys(streams, null) : LeaseKeys.Fresh(streams);
-        if (!streams.Any(stream => stream.IsUnidentified) && leases.All(lease => keys.StreamOf(lease.Key) is not null))
-            return new LeaseKeyPlan(keys, []);
+        if (!streams.Any(stream => stream.IsUnidentified) && leases.All(lease => keys.StreamOf(lease.Key) is not null)
+            && await ConfirmAsync(keys, leases, cancellationToken).ConfigureAwait(false) is { } confirmed)
+            return new LeaseKeyPlan(confirmed, []);
         var seen = await SeeAllAsync(cancellationToken).ConfigureAwait(false);
         var plan = LeaseKeyPlan.Of(seen, leases, format, original);
         var refusal = plan.Refusal ?? (seen.Count < streams.Count ? DoubtAboutPlainKeys(seen, leases, plan) : null);
@@ -59,7 +60,50 @@ internal sealed partial class KeySurvey(
     {
         var planned = (await PlanAsync(leases, LeaseKeyFormat.AsFound, cancellationToken).ConfigureAwait(false)).Keys;
         var added = planned.Streams.ExceptBy(keys.Streams.Select(known => known.Name), one => one.Name).ToList();
-        return new([.. keys.Streams, .. added], keys.Plain ?? added.Find(one => one == planned.Plain));
+        return new([.. keys.Streams, .. added], keys.Plain ?? added.Find(one => one == planned.Plain))
+        {
+            PlainSource = keys.PlainSource ?? planned.PlainSource,
+        };
+    }
+
+    /// <summary>Returns the keys if the plain leases are those of the only stream, and otherwise null. It needs no
+    /// permission to describe the stream, but uses it.</summary>
+    private async Task<LeaseKeys?> ConfirmAsync(
+        LeaseKeys keys, IReadOnlyList<StreamLease> leases, CancellationToken cancellationToken)
+    {
+        if (keys.Plain is not { } only)
+            return keys;
+        var seen = new SeenStream(only, [], null);
+        try
+        {
+            seen = await DescribeAsync(only, cancellationToken).ConfigureAwait(false);
+        }
+        catch (KinesisException failure) when (failure is not StreamNotFoundException && !StartRetries.Passes(failure))
+        {
+            // The watcher reports the missing permission.
+        }
+
+        keys = keys with { PlainSource = seen.Source };
+        var isInDoubt = leases.Any(static lease => lease.Source is not null)
+            ? leases.Any(keys.IsTaken)
+            : seen.WasCreatedApartFrom(leases);
+        return isInDoubt ? null : keys;
+    }
+
+    /// <summary>The stream without its shards.</summary>
+    private async Task<SeenStream> DescribeAsync(StreamIdentity stream, CancellationToken cancellationToken)
+    {
+        if (source is not IKinesisClient kinesis)
+        {
+            var created = await source.GetCreationTimeAsync(stream.Name, cancellationToken).ConfigureAwait(false);
+            return new SeenStream(stream, [], created?.ToUnixTimeSeconds());
+        }
+
+        var summary = await kinesis.DescribeStreamAsync(stream.Name, cancellationToken).ConfigureAwait(false);
+        return new SeenStream(stream, [], summary.Created?.ToUnixTimeSeconds())
+        {
+            Source = StreamArn.OrNull(summary.Arn) ?? stream.Name,
+        };
     }
 
     private async Task<List<SeenStream>> SeeAllAsync(CancellationToken cancellationToken)
@@ -89,9 +133,9 @@ internal sealed partial class KeySurvey(
     {
         if (stream.IsUnidentified && source is IKinesisClient kinesis)
             stream = await IdentifyAsync(kinesis, stream.Name, cancellationToken).ConfigureAwait(false);
-        var created = await source.GetCreationTimeAsync(stream.Name, cancellationToken).ConfigureAwait(false);
+        var described = await DescribeAsync(stream, cancellationToken).ConfigureAwait(false);
         var shards = await source.ListShardsAsync(stream.Name, cancellationToken).ConfigureAwait(false);
-        return new SeenStream(stream, shards, created?.ToUnixTimeSeconds());
+        return described with { Shards = shards };
     }
 
     /// <summary>The plain leases may be those of a stream that was left out.</summary>
@@ -100,7 +144,8 @@ internal sealed partial class KeySurvey(
         if (original is not null || seen.Find(one => one.Given.Name == plan.Keys.Plain?.Name) is not { } owner)
             return null;
         var plain = leases.Where(lease => LeaseKeys.IsPlain(lease.Key));
-        return plain.All(lease => lease.StreamEpoch is { } epoch && epoch == owner.Epoch)
+        return plain.Any(static lease => lease.Source is not null)
+            || plain.All(lease => lease.StreamEpoch is { } epoch && epoch == owner.Epoch)
             ? null
             : "its leases may be of a stream that cannot be read: set OriginalStream to the one that it read";
     }

@@ -41,6 +41,9 @@ internal static partial class StartRetries
         }
     }
 
+    /// <summary>Whether a later attempt can succeed without a change of settings or permissions.</summary>
+    public static bool Passes(Exception failure) => AttemptsFor(failure) > 1;
+
     private static int AttemptsFor(Exception? failure) => failure switch
     {
         StreamNotFoundException => 1,

@@ -18,14 +18,16 @@ internal sealed record StreamLook(
     /// <summary>The service's time before the shards were listed, in Unix milliseconds.</summary>
     public long AtMs { get; init; }
 
+    /// <summary>The number of leases that an earlier stream of this name has under other keys. They do not stand in the
+    /// way, but show that the application had begun.</summary>
+    public int Predecessors { get; init; }
+
     /// <summary>The time for leases at <see cref="Checkpoint.Latest"/> that have none. It is that of the other leases,
     /// because a worker can crash after it has created only some.</summary>
     public long LatestMs => latestMs ??= Leases.Min(static lease => lease.LatestMs) ?? AtMs;
 
     /// <summary>Where shards begin that have no lease and no ancestor with one.</summary>
     /// <param name="initial">Where the application was told to begin.</param>
-    /// <param name="hasNamesake">Whether it has leases of another stream of this name: of several streams, keys say
-    /// which one a lease is of, so those do not stand in the way, but the application had begun.</param>
-    public Checkpoint Beginning(Checkpoint initial, bool hasNamesake) =>
-        Former.Count == 0 && !hasNamesake ? initial : FormerStream.BeginningOfNext(initial);
+    public Checkpoint Beginning(Checkpoint initial) =>
+        Former.Count == 0 && Predecessors == 0 ? initial : FormerStream.BeginningOfNext(initial);
 }

@@ -34,33 +34,48 @@ internal sealed partial class StreamWatcher(
 
     /// <summary>Looks at a stream and its leases.</summary>
     /// <param name="stream">Which.</param>
-    /// <param name="read">Reads its leases as they are now.</param>
+    /// <param name="keys">The keys of the application's streams.</param>
+    /// <param name="read">Reads all leases of the application as they are now.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <exception cref="LeaseStoreException">It was made again, and the application is told to refuse that.</exception>
     public async Task<StreamLook> LookAsync(
-        string stream,
+        StreamIdentity stream,
+        LeaseKeys keys,
         Func<CancellationToken, Task<IReadOnlyList<StreamLease>>> read,
         CancellationToken cancellationToken)
     {
-        var (look, isCertain) = await CompareAsync(stream, read, cancellationToken).ConfigureAwait(false);
+        var (look, isCertain) = await CompareAsync(stream, keys, read, cancellationToken).ConfigureAwait(false);
         if (look.Former.Count > 0 && !isCertain)
         {
             await Task.Delay(listingLag, time, cancellationToken).ConfigureAwait(false);
-            (look, _) = await CompareAsync(stream, read, cancellationToken).ConfigureAwait(false);
+            (look, _) = await CompareAsync(stream, keys, read, cancellationToken).ConfigureAwait(false);
         }
 
-        if (look.Former.Count == 0)
+        var former = look.Leases.Count == 0 && look.Shards.Count > 0 ? look.Predecessors : look.Former.Count;
+        if (former == 0)
             return look;
         if (action == RecreatedStreamAction.Refuse)
         {
             throw new LeaseStoreException(
-                $"stream {stream} was deleted and re-created since application {application} read it:"
-                + $" {look.Former.Count} of its leases belong to the former stream, so nothing is read. Delete"
+                $"stream {stream.Name} was deleted and re-created since application {application} read it:"
+                + $" {former} of its leases belong to the former stream, so nothing is read. Delete"
                 + " them, or set RecreatedStream to BeginAnew to read the new stream from its oldest record");
         }
 
-        LogMadeAgain(stream, look.Former.Count, application);
+        LogMadeAgain(stream.Name, former, application);
         return look;
+    }
+
+    /// <summary>Two workers with different streams can both find an application without leases, and choose plain keys.
+    /// The one that finds the other's leases under them must not go on.</summary>
+    /// <exception cref="LeaseStoreException">A plain key belongs to another stream.</exception>
+    public void RequireOwnKeys(LeaseKeys keys, IReadOnlyList<StreamLease> leases)
+    {
+        if (leases.FirstOrDefault(keys.IsTaken) is not { } taken)
+            return;
+        throw new LeaseStoreException(
+            $"application {application}: another worker has just created lease {taken.Key} for stream {taken.Source}."
+            + " Restart this worker, or give it its own ApplicationName");
     }
 
     /// <summary>Whether the stream was made again since it was looked at.</summary>
@@ -68,20 +83,28 @@ internal sealed partial class StreamWatcher(
         await EpochAsync(stream, TimeSpan.Zero, cancellationToken).ConfigureAwait(false) != look.Epoch;
 
     private async Task<(StreamLook Look, bool IsCertain)> CompareAsync(
-        string stream,
+        StreamIdentity stream,
+        LeaseKeys keys,
         Func<CancellationToken, Task<IReadOnlyList<StreamLease>>> read,
         CancellationToken cancellationToken)
     {
         // In this order: when the time of creation is still the same afterwards (HasChangedAsync), the shards are of
         // that stream; and of a shard that came from one with a lease that lease is seen.
-        var epoch = await EpochAsync(stream, epochAge, cancellationToken).ConfigureAwait(false);
+        var epoch = await EpochAsync(stream.Name, epochAge, cancellationToken).ConfigureAwait(false);
         var listedAt = time.GetUtcNow();
-        var shards = await source.ListShardsAsync(stream, cancellationToken).ConfigureAwait(false);
-        var leases = await read(cancellationToken).ConfigureAwait(false);
+        var shards = await source.ListShardsAsync(stream.Name, cancellationToken).ConfigureAwait(false);
+        var all = await read(cancellationToken).ConfigureAwait(false);
+        RequireOwnKeys(keys, all);
+        var leases = all.Where(lease => keys.StreamOf(lease.Key) == stream).ToList();
         var former = FormerStream.Find(shards, leases, epoch);
         var clockOffset = (source as IKinesisClient)?.ClockOffset ?? TimeSpan.Zero;
         var atMs = (listedAt + clockOffset).ToUnixTimeMilliseconds();
-        return (new StreamLook(shards, leases, epoch, former.Leases) { AtMs = atMs }, former.IsCertain);
+        var look = new StreamLook(shards, leases, epoch, former.Leases)
+        {
+            AtMs = atMs,
+            Predecessors = all.Count(lease => keys.IsOfPredecessor(stream, lease)),
+        };
+        return (look, former.IsCertain);
     }
 
     private async Task<long?> EpochAsync(string stream, TimeSpan age, CancellationToken cancellationToken)

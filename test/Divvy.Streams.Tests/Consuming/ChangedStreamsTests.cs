@@ -7,7 +7,7 @@ using Divvy.TestKit.Kinesis.Faithful;
 
 namespace Divvy.Streams.Tests.Consuming;
 
-/// <summary>An application gets a second stream and loses it again: the first goes on where it was.</summary>
+/// <summary>An application's streams change, and each continues where it was.</summary>
 [Collection(FaithfulCollection.Name)]
 public sealed class ChangedStreamsTests(FaithfulFixture services)
 {
@@ -37,6 +37,33 @@ public sealed class ChangedStreamsTests(FaithfulFixture services)
             var worker = await application.JoinAsync($"worker-{texts[0]}");
             foreach (var text in texts)
                 await application.Log.WaitForAsync($"record {text}");
+            await worker.StopAsync(default);
+        }
+    }
+
+    [EmulatorTheory]
+    [InlineData(LeaseStoreKind.Table)]
+    [InlineData(LeaseStoreKind.Distributor)]
+    [Trait("Category", "Slow")]
+    public async Task Start_StreamReplacedAndRolledBack_EachContinuesAtItsCheckpoint(LeaseStoreKind store)
+    {
+        await using var application = await StreamApplication.CreateAsync(services, store);
+        var newer = await application.Kinesis.NewStreamAsync();
+
+        await ReadAsync(application.Stream, "a");
+        await ReadAsync(newer, "x");
+        await ReadAsync(application.Stream, "b");
+        await ReadAsync(newer, "y");
+
+        application.Log.Events.Where(entry => entry.StartsWith("record", StringComparison.Ordinal))
+            .ShouldBe(["record a", "record x", "record b", "record y"]);
+
+        async Task ReadAsync(string stream, string text)
+        {
+            await application.Kinesis.PutRecordAsync(stream, StreamFixtures.Entry("key", text), default);
+            application.Streams = [stream];
+            var worker = await application.JoinAsync($"worker-{text}");
+            await application.Log.WaitForAsync($"record {text}");
             await worker.StopAsync(default);
         }
     }

@@ -64,6 +64,39 @@ public sealed class LeaseKeyPlanTests
         Plan([orders], [.. leases, copies[0]]).Refusal.ShouldNotBeNull().ShouldContain("not finished");
     }
 
+    [Theory]
+    [InlineData("orders", "s")]
+    [InlineData("arn:aws:kinesis:us-east-1:7:stream/orders", "s")]
+    [InlineData("orders-v2", "7:orders:100:s")]
+    [InlineData("arn:aws:kinesis:us-east-1:8:stream/orders", "7:orders:100:s")]
+    [InlineData("arn:aws:kinesis:eu-west-1:7:stream/orders", "7:orders:100:s")]
+    public void Of_LeasesRecordTheirStream_BelongOnlyToThat(string recorded, string expected)
+    {
+        var described = Alone(orders) with { Source = "arn:aws:kinesis:us-east-1:7:stream/orders" };
+
+        Keys(Plan([described], [Lease("s", "1500", 100) with { Source = recorded }])).ShouldBe([expected]);
+    }
+
+    [Fact]
+    public void Of_LeasesOfAnEarlierVersionWithAnotherCreationTime_AreKeptUnlessTheStreamIsDeclared()
+    {
+        StreamLease[] leases = [Lease("s", "2500", 100)];
+
+        var keys = Plan([returns], leases).Keys;
+
+        keys.Plain.ShouldBeNull();
+        keys.IsOfPredecessor(keys.Streams[0], leases[0]).ShouldBeTrue();
+        Keys(LeaseKeyPlan.Of([returns], leases, LeaseKeyFormat.AsFound, "returns")).ShouldBe(["s"]);
+    }
+
+    [Fact]
+    public void Of_PlainLeasesOfTwoStreams_NamesBoth()
+    {
+        StreamLease[] leases = [Lease("s", "1500") with { Source = "orders" }, Lease("t", "2500") with { Source = "returns" }];
+
+        Plan([orders], leases).Refusal.ShouldNotBeNull().ShouldContain("orders and returns");
+    }
+
     private static LeaseKeyPlan Plan(SeenStream[] streams, IReadOnlyList<StreamLease> leases, LeaseKeyFormat format = default) =>
         LeaseKeyPlan.Of(streams, leases, format, original: null);
 

@@ -122,11 +122,15 @@ internal sealed class DynamoLeaseTable : ILeaseTable
     /// <inheritdoc/>
     /// <remarks>Does nothing if the lease is gone, or somebody else has noted it.</remarks>
     public Task MarkAsync(string key, long streamEpoch, CancellationToken cancellationToken) =>
-        SetOnceAsync(key, LeaseRow.StreamEpoch, streamEpoch, cancellationToken);
+        SetOnceAsync(key, LeaseRow.StreamEpoch, LeaseRow.Of(streamEpoch), cancellationToken);
 
     /// <inheritdoc/>
     public Task MarkLatestAsync(string key, long timeMs, CancellationToken cancellationToken) =>
-        SetOnceAsync(key, LeaseRow.LatestTime, timeMs, cancellationToken);
+        SetOnceAsync(key, LeaseRow.LatestTime, LeaseRow.Of(timeMs), cancellationToken);
+
+    /// <inheritdoc/>
+    public Task MarkSourceAsync(string key, string source, CancellationToken cancellationToken) =>
+        SetOnceAsync(key, LeaseRow.Source, new AttributeValue { S = source }, cancellationToken);
 
     /// <inheritdoc/>
     /// <remarks>Does nothing if somebody has written the lease meanwhile, or it is gone already.</remarks>
@@ -304,7 +308,8 @@ internal sealed class DynamoLeaseTable : ILeaseTable
         && (throttles.Contains(service.ErrorCode, StringComparer.Ordinal)
             || (int)service.StatusCode is >= 400 and < 500);
 
-    private Task<bool> SetOnceAsync(string key, string attribute, long value, CancellationToken cancellationToken) =>
+    private Task<bool> SetOnceAsync(
+        string key, string attribute, AttributeValue value, CancellationToken cancellationToken) =>
         WriteIfAsync($"set {attribute} in lease {key} of", leases, () => client.UpdateItemAsync(
             new UpdateItemRequest
             {
@@ -312,7 +317,7 @@ internal sealed class DynamoLeaseTable : ILeaseTable
                 Key = KeyOf(key),
                 UpdateExpression = $"SET {attribute} = :value",
                 ConditionExpression = $"attribute_exists({LeaseRow.Key}) AND attribute_not_exists({attribute})",
-                ExpressionAttributeValues = new() { [":value"] = LeaseRow.Of(value) },
+                ExpressionAttributeValues = new() { [":value"] = value },
             },
             cancellationToken));
 }

@@ -42,6 +42,9 @@ internal interface ILeaseTable
     /// <summary>Sets <see cref="StreamLease.LatestMs"/> in a lease that has none. Disturbs no other write.</summary>
     Task MarkLatestAsync(string key, long timeMs, CancellationToken cancellationToken);
 
+    /// <summary>Sets <see cref="StreamLease.Source"/> in a lease that has none. Disturbs no other write.</summary>
+    Task MarkSourceAsync(string key, string source, CancellationToken cancellationToken);
+
     /// <summary>Deletes a lease if nobody has written it since.</summary>
     Task DeleteAsync(StreamLease lease, CancellationToken cancellationToken);
 

@@ -27,10 +27,6 @@ internal sealed partial class LeaseLoop : IDisposable
     private readonly Lock gate = new();
     private readonly LeaseMachine machine;
     private readonly Dictionary<string, HeldTerm> terms = new(StringComparer.Ordinal);
-
-    /// <summary>The leases that are being taken from a holder which has not given them up.</summary>
-    private readonly HashSet<string> abandoned = [];
-
     private readonly TrialLock trials;
     private readonly SemaphoreSlim pulse = new(0);
     private readonly SemaphoreSlim slots;
@@ -189,10 +185,6 @@ internal sealed partial class LeaseLoop : IDisposable
         HeldTerm? held;
         lock (gate)
         {
-            if (write is { Purpose: LeasePurpose.Take, Before.Holder: not null })
-                abandoned.Add(write.Key);
-            else if (write.Purpose is LeasePurpose.Take or LeasePurpose.Ask)
-                abandoned.Remove(write.Key);
             machine.Completed(write, answer.Outcome, answer.Row, sent, Now);
             metrics.Held(machine.Held);
             terms.TryGetValue(write.Key, out held);
@@ -242,7 +234,7 @@ internal sealed partial class LeaseLoop : IDisposable
         var held = new HeldTerm(row.Key, grant.Term, ended => new LeaseTerm(
             stream.Name, StreamIdentity.ShardOf(row.Key), row, row.Counter, ended)
         {
-            Guard = StartGuard(row),
+            Guard = StartGuard(row, grant.FollowsCrash),
         });
         lock (gate)
             terms[row.Key] = held;
@@ -252,11 +244,8 @@ internal sealed partial class LeaseLoop : IDisposable
     }
 
     /// <summary>Null: no holder of the lease has crashed lately.</summary>
-    private TableRecordGuard? StartGuard(StreamLease row)
+    private TableRecordGuard? StartGuard(StreamLease row, bool hasCrashed)
     {
-        bool hasCrashed;
-        lock (gate)
-            hasCrashed = abandoned.Remove(row.Key);
         if ((!hasCrashed && row.CrashEvidence is null) || table.Evidence is not { } evidence)
             return null;
         var guard = new TableRecordGuard(row.Key, evidence, trials, options, logger);
@@ -295,7 +284,7 @@ internal sealed partial class LeaseLoop : IDisposable
             var reading = table.ReadBeatsAsync(timeout.Token);
             var rows = await table.ReadAllAsync(isConsistent: false, timeout.Token).ConfigureAwait(false);
             var beats = await reading.ConfigureAwait(false);
-            rows = [.. rows.Where(row => options.Keys.StreamOf(row.Key) is not null)];
+            rows = [.. rows.Where(options.Keys.IsKnown)];
             int overload;
             lock (gate)
             {
@@ -368,6 +357,7 @@ internal sealed partial class LeaseLoop : IDisposable
             if (!IsReplaced(isMine))
                 return;
             LogReplaced(options.WorkerId);
+            refusals = 0;
             lock (gate)
                 machine.Replaced();
             Pulse();
@@ -464,7 +454,8 @@ internal sealed partial class LeaseLoop : IDisposable
 
     [LoggerMessage(
         Level = LogLevel.Critical,
-        Message = "Another process has worker id {Worker}: this one holds no lease any more. Give each its own id")]
+        Message = "Another process has worker id {Worker}: this one releases its leases, and reads nothing until the"
+            + " other stops. Give each its own id")]
     private partial void LogReplaced(string worker);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Workers of KCL 3, if any, are given no lease: {Failure}")]

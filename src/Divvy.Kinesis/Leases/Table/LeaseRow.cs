@@ -37,6 +37,9 @@ internal static class LeaseRow
     /// <inheritdoc cref="StreamEpoch"/>
     public const string Evidence = "crashEvidence";
 
+    /// <inheritdoc cref="StreamEpoch"/>
+    public const string Source = "sourceStream";
+
     private const string LeaseEntity = "LEASE";
 
     /// <summary>The lease in an item; null when the item is none: another entity of the KCL's, or a foreign
@@ -67,6 +70,7 @@ internal static class LeaseRow
             StreamEpoch = Number(item, StreamEpoch),
             LatestMs = Number(item, LatestTime),
             CrashEvidence = Text(item, Evidence),
+            Source = Text(item, Source),
             HasThroughput = item.ContainsKey(Throughput),
         };
     }
@@ -104,6 +108,8 @@ internal static class LeaseRow
             item[StreamEpoch] = Of(epoch);
         if (lease.LatestMs is { } latestMs)
             item[LatestTime] = Of(latestMs);
+        if (lease.Source is { } source)
+            item[Source] = new() { S = source };
         if (lease.Key.LastIndexOf(':') is > 0 and var end)
         {
             item[StreamName] = new() { S = lease.Key[..end] };

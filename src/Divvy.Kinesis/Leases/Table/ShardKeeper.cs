@@ -84,6 +84,7 @@ internal sealed partial class ShardKeeper(
             {
                 StreamEpoch = term.Lease.StreamEpoch ?? watcher.EpochOf(term.Stream),
             })
+            .Select(options.Keys.WithSource)
             .ToList();
         var ready = new List<StreamLease>();
         foreach (var lease in leases)
@@ -103,18 +104,18 @@ internal sealed partial class ShardKeeper(
         StreamLook look;
         List<StreamLease> leases;
         List<StreamLease> missing;
-        var hasNamesake = false;
         do
         {
-            look = await watcher.LookAsync(stream.Name, ReadAsync, cancellationToken).ConfigureAwait(false);
+            look = await watcher.LookAsync(stream, options.Keys, ReadAllAsync, cancellationToken).ConfigureAwait(false);
             isUnsettled |= look.Shards.Count == 0;
             leases = [.. look.Leases.Except(look.Former)];
             missing =
             [
                 .. ShardSync.Missing(
-                    look.Shards, leases, options.ParentsFirst, look.Beginning(options.InitialPosition, hasNamesake),
+                    look.Shards, leases, options.ParentsFirst, look.Beginning(options.InitialPosition),
                     shard => options.Keys.KeyOf(stream, shard))
-                    .Select(lease => lease.WithLatestTime(look.LatestMs) with { StreamEpoch = look.Epoch }),
+                    .Select(lease => lease.WithLatestTime(look.LatestMs) with { StreamEpoch = look.Epoch })
+                    .Select(options.Keys.WithSource),
             ];
         }
         while (missing.Count > 0
@@ -125,6 +126,8 @@ internal sealed partial class ShardKeeper(
             return;
         }
 
+        if (look.Leases.Count == 0 && stream == options.Keys.Plain)
+            watcher.RequireOwnKeys(options.Keys, await ReadAllAsync(cancellationToken).ConfigureAwait(false));
         await MarkAsync(leases, look, cancellationToken).ConfigureAwait(false);
         // Finished leases of a stream that was made again just now must not go: they say that the application had
         // begun.
@@ -134,14 +137,10 @@ internal sealed partial class ShardKeeper(
         if (missing.Count == 0 && HashRangeAudit.Holes(leases) is { Count: > 0 } holes
             && leases.Exists(static lease => !lease.IsFinished))
             LogHoles(stream.Name, holes.Count);
-
-        async Task<IReadOnlyList<StreamLease>> ReadAsync(CancellationToken token)
-        {
-            var all = await table.ReadAllAsync(isConsistent: true, token).ConfigureAwait(false);
-            hasNamesake = all.Any(row => stream.IsNamesake(row.Key));
-            return [.. all.Where(row => options.Keys.StreamOf(row.Key) == stream)];
-        }
     }
+
+    private Task<IReadOnlyList<StreamLease>> ReadAllAsync(CancellationToken cancellationToken) =>
+        table.ReadAllAsync(isConsistent: true, cancellationToken);
 
     /// <summary>Creates leases, or puts them in the place of those of a former stream, ancestors first.</summary>
     /// <returns>False: there are still former ones, since somebody holds them; look again soon.</returns>
@@ -165,14 +164,21 @@ internal sealed partial class ShardKeeper(
         return await former.DeleteAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Adds the time of LATEST and that of the stream's creation to leases that lack them: those of the Java
-    /// KCL, and of earlier versions.</summary>
+    /// <summary>Adds the stream, the time of its creation and that of LATEST to leases that lack them: those of the
+    /// Java KCL, and of earlier versions.</summary>
     private async Task MarkAsync(
         IReadOnlyList<StreamLease> leases, StreamLook look, CancellationToken cancellationToken)
     {
         foreach (var some in leases.Where(static lease => lease.NeedsLatestTime).Chunk(options.MaxWritesAtOnce))
         {
             await Task.WhenAll(some.Select(lease => table.MarkLatestAsync(lease.Key, look.LatestMs, cancellationToken)))
+                .ConfigureAwait(false);
+        }
+
+        var unnamed = leases.Where(static lease => lease.Source is null && LeaseKeys.IsPlain(lease.Key));
+        foreach (var some in unnamed.Select(options.Keys.WithSource).Chunk(options.MaxWritesAtOnce))
+        {
+            await Task.WhenAll(some.Select(lease => table.MarkSourceAsync(lease.Key, lease.Source!, cancellationToken)))
                 .ConfigureAwait(false);
         }
 
@@ -226,7 +232,7 @@ internal sealed partial class ShardKeeper(
 
     private async Task AdoptAsync(CancellationToken cancellationToken)
     {
-        var leases = await table.ReadAllAsync(isConsistent: true, cancellationToken).ConfigureAwait(false);
+        var leases = await ReadAllAsync(cancellationToken).ConfigureAwait(false);
         options.Keys = await survey.AdoptAsync(options.Keys, leases, cancellationToken).ConfigureAwait(false);
     }
 

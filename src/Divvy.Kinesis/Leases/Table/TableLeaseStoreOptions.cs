@@ -11,7 +11,7 @@ public sealed class TableLeaseStoreOptions
     public required string ApplicationName { get; init; }
 
     /// <summary>The worker's id, which must be unique among running workers. A worker that keeps its id across restarts
-    /// gets its leases back immediately.</summary>
+    /// gets its leases back immediately, unless they had a crash in the minute before.</summary>
     public required string WorkerId { get; init; }
 
     /// <summary>The streams whose shards are distributed among the workers. At least one is required. Each keeps its

@@ -74,7 +74,7 @@ public sealed partial class DistributedLeaseStore : ILeaseStore
         ownsServers = servers is null;
         this.servers = servers
             ?? ServerChannels.Connect(options.Servers, new() { Credentials = options.Credentials.OrVariables() });
-        client = new ListedShardClient(options.Namespace, this.servers, time: time);
+        client = new ListedShardClient(options.Namespace, this.servers, time: time, dice: options.Dice);
         keeper = new ShardKeeper(options, client, time, logger);
     }
 
@@ -96,7 +96,7 @@ public sealed partial class DistributedLeaseStore : ILeaseStore
             };
             host = started = new ShardHost(
                 options.ToHostOptions(), granter, servers, options.TimeProvider,
-                loggers.CreateLogger<ShardHost>().Escaped());
+                loggers.CreateLogger<ShardHost>().Escaped(), options.Dice);
             if (holder is StreamWorker worker)
                 host.Reporter.Leases = new LeaseReporter(worker, granter, time).Take;
         }

@@ -74,6 +74,9 @@ public sealed class DistributedLeaseStoreOptions
     /// <summary>The clock for leases. Default: a monotonic clock that runs while the machine sleeps.</summary>
     public TimeProvider? TimeProvider { get; init; }
 
+    /// <summary>The source of jitter, for the simulator. Null: the system's.</summary>
+    internal Random? Dice { get; init; }
+
     /// <summary>The streams' keys, as the store found them when it started.</summary>
     internal LeaseKeys Keys
     {

@@ -183,7 +183,7 @@ internal sealed partial class LeaseGranter(
                 return null;
             }
             var switched = row.Owner is not null && generation != shard.Generation.Value;
-            var claimed = row with
+            var claimed = options.Keys.WithSource(row) with
             {
                 Owner = options.WorkerId,
                 Counter = row.Counter + 1,

@@ -39,6 +39,9 @@ internal sealed record LeaseRow
     /// <summary><see cref="StreamLease.LatestMs"/>; older versions do not keep it.</summary>
     public long? LatestTimestampMillis { get; init; }
 
+    /// <summary><see cref="StreamLease.Source"/>; older versions do not keep it.</summary>
+    public string? SourceStream { get; init; }
+
     /// <summary>The shard's generation when this was written; 0: nobody had owned it.</summary>
     public long Generation { get; init; }
 
@@ -60,6 +63,7 @@ internal sealed record LeaseRow
             EndingHashKey = lease.HashKeys?.End.ToString(CultureInfo.InvariantCulture),
             StreamCreationEpoch = lease.StreamEpoch,
             LatestTimestampMillis = lease.LatestMs,
+            SourceStream = lease.Source,
             Generation = generation,
         };
         return JsonSerializer.SerializeToUtf8Bytes(row, LeaseJson.Default.LeaseRow);
@@ -106,5 +110,6 @@ internal sealed record LeaseRow
             : null,
         StreamEpoch = StreamCreationEpoch,
         LatestMs = LatestTimestampMillis,
+        Source = SourceStream,
     };
 }

@@ -138,24 +138,21 @@ internal sealed partial class ShardKeeper(
         return ([.. children.Select(child => options.Keys.KeyOf(stream, child.Id))], [.. ready.Select(ToShard)]);
     }
 
-    /// <summary>Shards as leases, with those who hold them now. One that an operator finished is finished.</summary>
-    public IReadOnlyList<StreamLease> ToLeases(IReadOnlyList<ShardInfo> shards)
+    /// <summary>The shards of the application's streams as leases.</summary>
+    public IReadOnlyList<StreamLease> ToLeases(IReadOnlyList<ShardInfo> shards) =>
+        [.. shards.Where(shard => options.Keys.StreamOf(shard.Shard.Value) is not null).Select(ToLease)];
+
+    /// <summary>A shard as a lease, with those who hold it now. One that an operator finished is finished.</summary>
+    private static StreamLease ToLease(ShardInfo shard)
     {
-        var leases = new List<StreamLease>(shards.Count);
-        foreach (var shard in shards)
-        {
-            if (options.Keys.StreamOf(shard.Shard.Value) is null)
-                continue;
-            var (lease, _) = LeaseRow.Decode(shard.Shard.Value, shard.State);
-            leases.Add(shard.IsFinished
-                ? lease with { Checkpoint = Checkpoint.ShardEnd }
-                : lease with
-                {
-                    Owner = (shard.Next ?? shard.Owner)?.Value,
-                    YieldingOwner = shard.Next is null ? null : shard.Owner?.Value,
-                });
-        }
-        return leases;
+        var (lease, _) = LeaseRow.Decode(shard.Shard.Value, shard.State);
+        return shard.IsFinished
+            ? lease with { Checkpoint = Checkpoint.ShardEnd }
+            : lease with
+            {
+                Owner = (shard.Next ?? shard.Owner)?.Value,
+                YieldingOwner = shard.Next is null ? null : shard.Owner?.Value,
+            };
     }
 
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -196,12 +193,11 @@ internal sealed partial class ShardKeeper(
         StreamLook look;
         List<StreamLease> leases;
         IReadOnlyList<StreamLease> missing;
-        var hasNamesake = false;
         do
         {
-            look = await watcher.LookAsync(stream.Name, ReadAsync, cancellationToken).ConfigureAwait(false);
+            look = await watcher.LookAsync(stream, options.Keys, ReadAsync, cancellationToken).ConfigureAwait(false);
             leases = [.. look.Leases.Except(look.Former)];
-            var due = Missing(stream, look.Shards, leases, look.Beginning(options.InitialPosition, hasNamesake))
+            var due = Missing(stream, look.Shards, leases, look.Beginning(options.InitialPosition))
                 .Select(lease => lease.WithLatestTime(look.LatestMs) with { StreamEpoch = look.Epoch })
                 .ToDictionary(static lease => lease.Key, StringComparer.Ordinal);
             looks[stream.Name] = (look, due);
@@ -221,6 +217,8 @@ internal sealed partial class ShardKeeper(
             await client.AddAsync([.. missing.Select(ToShard)], null, cancellationToken).ConfigureAwait(false);
             LogAdded(missing.Count, missing[0].Key);
         }
+        if (look.Leases.Count == 0 && stream == options.Keys.Plain)
+            watcher.RequireOwnKeys(options.Keys, await ReadAllLeasesAsync(cancellationToken).ConfigureAwait(false));
         await client.ForgetAsync(finished.Where(shard => !added.Contains(shard.Shard.Value)), cancellationToken)
             .ConfigureAwait(false);
         // Finished leases of a stream that was made again just now must not go: they say that the application had
@@ -235,8 +233,7 @@ internal sealed partial class ShardKeeper(
         async Task<IReadOnlyList<StreamLease>> ReadAsync(CancellationToken token)
         {
             all = (await client.ReadAllAsync(token).ConfigureAwait(false)).Shards;
-            hasNamesake = all.Any(shard => stream.IsNamesake(shard.Shard.Value));
-            return [.. ToLeases(all).Where(row => options.Keys.StreamOf(row.Key) == stream)];
+            return [.. all.Select(ToLease)];
         }
     }
 
@@ -286,7 +283,7 @@ internal sealed partial class ShardKeeper(
     {
         Parents = options.ParentsFirst ? [.. lease.Parents.Select(parent => new ShardId(parent))] : [],
         Range = lease.HashKeys is { } keys ? ToRange(keys) : HashRange.Full,
-        State = LeaseRow.Encode(lease, generation: 0),
+        State = LeaseRow.Encode(options.Keys.WithSource(lease), generation: 0),
     };
 
     /// <summary>The upper half of the 128 bits, for people; at least one hash wide.</summary>

@@ -67,6 +67,7 @@ internal sealed record SimulationOptions
         {
             WorkloadKind.Store => $"store, {Members} members, {Clients} clients",
             WorkloadKind.Streams => "streams",
+            WorkloadKind.Consumers => "consumers",
             WorkloadKind.Restores => $"restores, {Members} members, {Servers} servers, {Instances} instances",
             WorkloadKind.Chains => "chains",
             WorkloadKind.Databases => $"databases, {Members} nodes in the first cluster",

@@ -32,4 +32,7 @@ internal enum WorkloadKind
 
     /// <summary>Nodes with work that ends its process.</summary>
     Crashes,
+
+    /// <summary>Stream consumers whose processors are generated programs, on both lease stores.</summary>
+    Consumers,
 }

@@ -1,3 +1,4 @@
+using Divvy.Simulation.Consumers;
 using Divvy.Simulation.Crashes;
 using Divvy.Simulation.Databases;
 using Divvy.Simulation.Distribution;
@@ -25,6 +26,7 @@ internal static class Workloads
         WorkloadKind.Databases => new DatabaseWorkload(),
         WorkloadKind.Shapes => new ShapeWorkload(),
         WorkloadKind.Crashes => new CrashWorkload(),
+        WorkloadKind.Consumers => new ConsumerWorkload(),
         _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, "there is no such workload"),
     };
 }

@@ -53,6 +53,7 @@ internal sealed class LeaseOptions
             Streams = [stream],
             LeaseStore = parsed.GetRequiredValue(store) == Table ? LeaseStoreKind.Table : LeaseStoreKind.Distributor,
         };
+        WarnOfOtherStore(parsed, console, options.LeaseStore);
         options.Kinesis.Region = parsed.GetValue<string?>(KinesisOptions.RegionOption);
         if (options.LeaseStore == LeaseStoreKind.Distributor)
             SetServers(options.Distributor, parsed, console);
@@ -71,6 +72,15 @@ internal sealed class LeaseOptions
         // Whatever listens on loopback is an emulator: it takes any credentials, and has no use for real ones.
         options.Table.Region = "us-east-1";
         options.Table.Credentials = new Amazon.Runtime.BasicAWSCredentials("emulator", "emulator");
+    }
+
+    private void WarnOfOtherStore(ParseResult parsed, CommandConsole console, LeaseStoreKind chosen)
+    {
+        var isTable = chosen == LeaseStoreKind.Table;
+        IEnumerable<Option> unused = isTable ? [servers, .. credentials.All] : [endpoint];
+        var needed = isTable ? Distributor : Table;
+        foreach (var option in unused.Where(option => parsed.GetResult(option) is { Implicit: false }))
+            console.Error.WriteLine($"{option.Name} is ignored: it needs {store.Name} {needed}.");
     }
 
     private void SetServers(DistributorOptions options, ParseResult parsed, CommandConsole console)

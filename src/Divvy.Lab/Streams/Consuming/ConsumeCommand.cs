@@ -128,10 +128,15 @@ internal sealed class ConsumeCommand
         options.IdleTime = parsed.GetValue(idle).Value;
         options.MaxIdleTime = parsed.GetValue(maxIdle).Value;
         var duration = parsed.GetValue(leaseDuration).Value;
+        if (options.LeaseStore == LeaseStoreKind.Distributor)
+        {
+            options.Distributor.LeaseDuration = duration;
+            return options;
+        }
+
         options.Table.LeaseDuration = duration;
         if (options.Table.PollInterval > duration / 4)
             options.Table.PollInterval = duration / 4;
-        options.Distributor.LeaseDuration = duration;
         return options;
     }
 

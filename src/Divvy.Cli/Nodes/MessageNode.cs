@@ -2,15 +2,18 @@ using System.Net;
 using System.Net.Sockets;
 using Divvy.Client.AspNetCore;
 using Divvy.Client.Hosting;
-using Divvy.Client.Storage;
 using Divvy.Commands.Logging;
 using Divvy.Commands.Output;
 using Divvy.Node;
+using Divvy.Rpc.Listening;
 using Divvy.Server;
 using Divvy.Store.Disk;
+using Grpc.Reflection;
+using Grpc.Reflection.V1Alpha;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -31,11 +34,10 @@ internal static class MessageNode
             var addresses = await Dns.GetHostAddressesAsync(url.IdnHost, cancellationToken);
             var builder = UnwatchedHost.CreateBuilder();
             LogSetup.Configure(builder.Logging, level);
-            builder.WebHost.ConfigureKestrel(kestrel =>
-            {
-                kestrel.Listen(addresses.OrderBy(one => one.AddressFamily).First(), url.Port);
-                kestrel.Limits.MaxRequestBodySize = MaxMessageBytes;
-            });
+            builder.WebHost.ListenDual(new IPEndPoint(addresses.OrderBy(one => one.AddressFamily).First(), url.Port));
+            builder.WebHost.ConfigureKestrel(kestrel => kestrel.Limits.MaxRequestBodySize = MaxMessageBytes);
+            builder.Services.AddGrpc(grpc => grpc.MaxReceiveMessageSize = MaxMessageBytes);
+            builder.Services.AddSingleton<Inboxes>();
             builder.Services.AddSingleton<IHostLifetime, NoSignals>();
             builder.AddShardNode("default", configure + (node => node.HasQuietStart = false));
             builder.Services.AddHealthChecks().AddShardHost(failureStatus: HealthStatus.Unhealthy);
@@ -58,28 +60,20 @@ internal static class MessageNode
     private static void Map(WebApplication application)
     {
         var node = application.Services.GetRequiredService<ShardNode>();
-        var store = application.Services.GetRequiredService<ShardStore>();
+        var inboxes = application.Services.GetRequiredService<Inboxes>();
         application.Map(ShardNode.GreetingPath, node.AnswerGreetingAsync);
         application.MapHealthChecks("/ready");
-        application.MapGet("/messages/{key}", (string key, Shard shard) => Show(shard, store.Get<Inbox>(key)))
+        application.MapGet("/messages/{key}", (string key, Shard shard) => inboxes.Read(key, shard))
             .RequireShard("key");
         application.MapPost("/messages/{key}", async (string key, Shard shard, HttpRequest request) =>
         {
             using var reader = new StreamReader(request.Body);
             var text = await reader.ReadToEndAsync(request.HttpContext.RequestAborted);
-            return Show(shard, await store.UpdateAsync<Inbox>(key, inbox => new Inbox(inbox.Count + 1, text)));
+            return await inboxes.AddAsync(key, shard, text);
         }).RequireShard("key");
-
-        object Show(Shard shard, Inbox inbox) => new
-        {
-            shard.Key,
-            inbox.Count,
-            inbox.Last,
-            Node = node.Name,
-            Shard = shard.Id.Value,
-            Generation = shard.Generation.Value,
-        };
+        // gRPC has its own limit, which it reports by name. Kestrel's would reach the caller as an unknown error.
+        application.MapGrpcService<MessageService>().WithMetadata(new DisableRequestSizeLimitAttribute());
+        // With reflection, tools such as grpcurl need no copy of messages.proto.
+        application.MapGrpcService(ServerReflection.BindService(new ReflectionServiceImpl(Messages.Descriptor)));
     }
-
-    private readonly record struct Inbox(long Count, string? Last);
 }

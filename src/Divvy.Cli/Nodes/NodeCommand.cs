@@ -33,7 +33,7 @@ internal sealed class NodeCommand(CommandConsole console)
     };
 
     private readonly Option<string?> address = Variable(
-        "--node-address", "HOST:PORT", "The address to accept messages on. Default: localhost:11000.");
+        "--node-address", "HOST:PORT", "The address for messages over HTTP and gRPC. Default: localhost:11000.");
 
     private readonly Option<string?> raft = Variable(
         "--raft-address", "HOST:PORT", "Where the other nodes reach its store. Default: 1000 ports higher.");

@@ -1,6 +1,9 @@
 using System.Net.Http.Json;
 using System.Text.Json;
+using Divvy.Cli.Nodes;
 using Divvy.Commands.Output;
+using Divvy.Rpc;
+using Divvy.Rpc.Client;
 using Divvy.TestKit;
 
 namespace Divvy.Cli.Tests.Nodes;
@@ -11,6 +14,8 @@ public sealed class NodeClusterTests : IAsyncLifetime
 {
     private static readonly TimeSpan patience = TimeSpan.FromMinutes(2);
     private static readonly string[] names = ["node-a", "node-b", "node-c"];
+    private static readonly RpcMethod<SendRequest, InboxReply> send = new("divvy.demo.Messages", "Send");
+    private static readonly RpcMethod<GetRequest, InboxReply> get = new("divvy.demo.Messages", "Get");
 
     private readonly TempDirectory folder = new();
     private readonly HttpClient http = new() { Timeout = patience };
@@ -41,6 +46,42 @@ public sealed class NodeClusterTests : IAsyncLifetime
         var after = await PostAsync(survivor);
         after.GetProperty("count").GetInt32().ShouldBe(before.GetProperty("count").GetInt32() + 1);
         after.GetProperty("generation").GetInt64().ShouldBeGreaterThan(before.GetProperty("generation").GetInt64());
+    }
+
+    [Fact]
+    public async Task Grpc_AtAnyNode_IsServedByTheOwner_AndSharesItsCountWithHttp()
+    {
+        await ReadyAsync(Start(0), Start(1), Start(2));
+        await StoreVoters.WaitForAsync(admin[0], 3);
+        var count = await SendAsync(0);
+
+        foreach (var node in Enumerable.Range(0, 3))
+        {
+            await using var channel = new HttpChannel(new Uri($"http://{addresses[node]}"));
+            var sent = await channel.UnaryAsync(send, new SendRequest { Text = names[node] }, WithKey("ann"));
+            sent.Count.ShouldBe(++count);
+
+            var read = await http.GetFromJsonAsync<InboxView>($"http://{addresses[(node + 1) % 3]}/messages/ann");
+            read.ShouldBe(new InboxView("ann", count, names[node], read!.Node, sent.Shard, read.Generation));
+            // The shard can move between the two calls, but a generation has one owner.
+            if (read.Generation == sent.Generation)
+                sent.Node.ShouldBe(read.Node);
+            (await channel.UnaryAsync(get, new GetRequest(), WithKey("ann"))).Last.ShouldBe(names[node]);
+            (await channel.UnaryAsync(get, new GetRequest(), WithKey("bob"))).HasLast.ShouldBeFalse();
+
+            var keyless = await Should.ThrowAsync<RpcException>(channel.UnaryAsync(send, new SendRequest()).AsTask());
+            keyless.Code.ShouldBe(RpcStatusCode.InvalidArgument);
+            keyless.Detail.ShouldContain("'key' is missing");
+            var large = new SendRequest { Text = new string('x', 33 * 1024) };
+            var rejected = await Should.ThrowAsync<RpcException>(channel.UnaryAsync(send, large, WithKey("ann")).AsTask());
+            rejected.Code.ShouldBe(RpcStatusCode.ResourceExhausted, rejected.Detail);
+        }
+
+        await KillAllAsync();
+        await ReadyAsync(Start(0), Start(1), Start(2));
+        (await SendAsync(0)).ShouldBe(count + 1);
+
+        static RpcCallOptions WithKey(string key) => new() { Timeout = patience, Metadata = RpcMetadata.Empty.With("key", key) };
     }
 
     [Fact]

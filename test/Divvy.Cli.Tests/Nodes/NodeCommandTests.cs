@@ -35,6 +35,8 @@ public sealed class NodeCommandTests
         using var answer = await http.PostAsync($"http://{second}/messages/ann", new StringContent("hello"));
 
         (await answer.Content.ReadAsStringAsync()).ShouldContain("\"count\":1,\"last\":\"hello\",\"node\":\"node-a\"");
+        // Existing data has this spelling of the key.
+        (await http.GetStringAsync($"http://{second}/messages/a%2Fb")).ShouldContain("\"key\":\"a%2Fb\"");
         joiner.Terminate();
         (await joiner.WaitForExitAsync(patience)).ShouldBe(0, joiner.Tail());
 

@@ -7,7 +7,7 @@ CHART names another chart directory.
 import copy, json, os, pathlib, subprocess, sys, time
 sys.dont_write_bytecode = True
 ROOT = pathlib.Path(__file__).resolve().parents[1]
-sys.path.insert(0, str(ROOT / "bench/store"))
+sys.path[:0] = [str(ROOT / "bench/store"), str(ROOT / "bench")]
 from kubernetes import ApiServer
 from members import Members
 
@@ -25,6 +25,8 @@ STEPS = [
     ("game", "replicas=5,shards=61", None),
     ("carts", "nodes.discovery=kubernetes,storage.className=ssd,env.Divvy__DrainTimeout=20,imagePullSecrets={pull}", None),
     ("stock", "spreadOver={kubernetes.io/hostname,topology.kubernetes.io/zone},networkPolicy.enabled=false", None),
+    ("zoned", "env.Divvy__Zone=a,spreadOver={zone,zone},imagePullSecrets={pull,pull}", None),
+    ("typo", "volumes[0].name=a,volumes[0].secret.secretname=a,volumeMounts[0].name=a,volumeMounts[0].mountPath=/a", "secretname"),
     ("divvy", "mode=servers", None),
     ("divvy", "mode=servers,replicas=5", "replicas=3,strict=true, which cannot be changed"),
     ("late", "admissionPolicies.enabled=false", None),
@@ -69,6 +71,18 @@ def check_step(release, values, error):
     return report(f"{release} with {values or 'defaults'} is {'rejected' if error else 'installed'} {'' if holds else done.stderr}", holds)
 
 
+def check_application():
+    manual = (ROOT / "docs/operate/deployment.md").read_text()
+    values = pathlib.Path(members.folder, "application.yaml")
+    values.write_text(manual.split("### Your application's settings")[1].split("```yaml")[1].split("```")[0])
+    done = helm("install", "shop", CHART, f"--values={values}")
+    return report(f"the manual's application is installed {done.stderr}", not (done.returncode or done.stderr or "WARNING" in done.stdout))
+
+
+def check_warning(release, values):
+    return report(f"{values} causes a warning", "WARNING" in install(release, values).stdout)
+
+
 def check_upgrade(release, values, chart, is_strict):
     install(release, values, chart).check_returncode()
     before = api.ask(f"{SETS}/{release}")["spec"]["template"]
@@ -78,6 +92,22 @@ def check_upgrade(release, values, chart, is_strict):
     return report(f"upgrades of {release} keep its pods", before == after and ("strict" in json.dumps(after).lower()) == is_strict)
 
 
+def check_repeated_variable(chart):
+    """The released chart repeats an overridden variable, which only a client-side apply accepts."""
+    values = "--set=image=a,env.Divvy__Zone=a,admissionPolicies.enabled=false"
+    zones = lambda workload: [one for one in workload["spec"]["template"]["spec"]["containers"][0]["env"] if one["name"] == "Divvy__Zone"]
+    helm("install", "twice", chart, values, "--server-side=false").check_returncode()
+    before = zones(api.ask(f"{SETS}/twice"))
+    warns = "WARNING" in helm("upgrade", "twice", CHART, values).stdout
+    workload = api.ask(f"{SETS}/twice")
+    is_kept = zones(workload) == before
+    workload["spec"]["template"]["spec"]["containers"][0]["env"].remove(zones(workload)[0])
+    api.ask(f"{SETS}/twice", "PUT", workload)
+    helm("upgrade", "twice", CHART, values, "--server-side=true").check_returncode()
+    is_single = zones(api.ask(f"{SETS}/twice")) == before[1:]
+    return report("an upgrade keeps a repeated variable, until the manual's steps remove one entry", warns and is_kept and is_single)
+
+
 with Members("divvy", 1) as members:
     members.start()
     api = ApiServer(members)
@@ -85,6 +115,9 @@ with Members("divvy", 1) as members:
     released = f"{members.folder}/released.tgz"
     subprocess.run(["git", "archive", "--prefix=divvy/", "-o", released, f"{RELEASED}:deploy/helm/divvy"], cwd=ROOT, check=True)
     results = [check_reinstall(), *(check_step(*step) for step in STEPS)]
+    results += [check_application(), check_repeated_variable(released)]
+    unused = "mode=servers,nodes.secret=a", "servers.secret=a", "nodes.databaseSecret=a", "nodes.discovery=database,storage.className=a", "backup.claim=a"
+    results += [check_warning(f"unused-{number}", values) for number, values in enumerate(unused)]
     for mode in "nodes", "servers":
         results.append(check_upgrade(f"old-{mode}", f"mode={mode}", released, is_strict=False))
         results.append(check_upgrade(f"new-{mode}", f"mode={mode}", CHART, is_strict=True))

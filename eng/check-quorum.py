@@ -8,7 +8,7 @@ Run ./divvy --help once before. CHART names another chart directory.
 import collections, datetime, json, os, pathlib, subprocess, sys, threading, time, urllib.error
 sys.dont_write_bytecode = True
 ROOT = pathlib.Path(__file__).resolve().parents[1]
-sys.path.insert(0, str(ROOT / "bench/store"))
+sys.path[:0] = [str(ROOT / "bench/store"), str(ROOT / "bench")]
 from kubernetes import ApiServer
 from members import Members, until
 

@@ -5,6 +5,7 @@ mode: nodes
 
 # Required: your service's image, or for servers that of src/Divvy.Cli.
 image: ""
+# Names of Secrets, each as NAME or {name: NAME}.
 imagePullSecrets: []
 
 # The number of servers is fixed at the installation.
@@ -20,8 +21,31 @@ usersSecret: divvy-users
 # and unchanged in an upgrade. With `helm template` or Argo CD, set false for a release that chart 0.3.0 or earlier installed.
 strict: null
 
-# Further environment variables, as NAME: VALUE.
+# Environment variables, as NAME: VALUE or NAME: {valueFrom: ...}. They override the chart's.
 env: {}
+# Secrets and ConfigMaps whose keys all become variables, such as {secretRef: {name: NAME}}. They override none.
+envFrom: []
+
+# Further volumes and their mounts, in the format of a pod. A mount at /tmp replaces the chart's.
+volumes: []
+volumeMounts: []
+
+serviceAccount:
+  # Default: true if annotations are set, or if nodes.discovery is kubernetes and no name is set.
+  create: null
+  # Default: the release's name if the account is created, and otherwise the namespace's default account.
+  name: ""
+  annotations: {}
+  # Whether the pods get a token for the API server. Default: true if nodes.discovery is kubernetes.
+  automount: null
+
+podAnnotations: {}
+podLabels: {}
+
+# In the format of a pod. The backup job also uses them, but of the affinity only nodeAffinity.
+nodeSelector: {}
+tolerations: []
+affinity: {}
 
 # Estimates. Set no CPU limit: a throttled process misses heartbeats.
 resources:

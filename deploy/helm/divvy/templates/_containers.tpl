@@ -1,4 +1,8 @@
-{{/* Both are empty for false. */}}
+{{/* These three are empty for false. */}}
+{{- define "divvy.watchesPods" -}}
+{{- if and (eq .Values.mode "nodes") (eq .Values.nodes.discovery "kubernetes") }}true{{ end -}}
+{{- end -}}
+
 {{- define "divvy.diskless" -}}
 {{- if and (eq .Values.mode "nodes") (eq .Values.nodes.discovery "database") }}true{{ end -}}
 {{- end -}}
@@ -41,6 +45,38 @@ Divvy__Store__ConnectionStringFile: /etc/divvy-database/connection
 
 {{- define "divvy.backupEngine" -}}
 {{- .Values.backup.engine | default (ternary "store" "postgresql" (empty (include "divvy.diskless" .))) -}}
+{{- end -}}
+
+{{/* The chart's volumes and mounts. The volume data is a claim of the StatefulSet. The values can replace the one at /tmp. */}}
+{{- define "divvy.ownFiles" -}}
+{{- $diskless := include "divvy.diskless" . -}}
+{{- $secret := include "divvy.peerSecret" . -}}
+{{- $needsTmp := true -}}
+{{- range .Values.volumeMounts }}{{ if eq (clean .mountPath) "/tmp" }}{{ $needsTmp = false }}{{ end }}{{ end -}}
+volumeMounts:
+  {{- if $diskless }}
+  - {name: database, mountPath: /etc/divvy-database, readOnly: true}
+  {{- else }}
+  - {name: data, mountPath: /var/lib/divvy}
+  {{- end }}
+  - {name: secret, mountPath: /etc/divvy, readOnly: true}
+  {{- if $secret }}
+  - {name: node-secret, mountPath: /etc/divvy-nodes, readOnly: true}
+  {{- end }}
+  {{- if $needsTmp }}
+  - {name: tmp, mountPath: /tmp}
+  {{- end }}
+volumes:
+  {{- if $diskless }}
+  - {name: database, secret: {secretName: {{ include "divvy.databaseSecret" . | quote }}}}
+  {{- end }}
+  - {name: secret, secret: {secretName: {{ quote .Values.usersSecret }}}}
+  {{- if $secret }}
+  - {name: node-secret, secret: {secretName: {{ quote $secret }}}}
+  {{- end }}
+  {{- if $needsTmp }}
+  - {name: tmp, emptyDir: {}}
+  {{- end }}
 {{- end -}}
 
 {{- define "divvy.nodes" -}}

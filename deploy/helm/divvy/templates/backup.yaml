@@ -33,11 +33,10 @@ spec:
           restartPolicy: Never
           automountServiceAccountToken: false
           enableServiceLinks: false
-          {{- with .Values.imagePullSecrets }}
-          imagePullSecrets:
-            {{- range . }}
-            - {name: {{ quote . }}}
-            {{- end }}
+          {{- with include "divvy.placement" . }}{{ trim . | nindent 10 }}{{ end }}
+          {{- /* Rules about other pods are meant for the members, and could leave the job without a machine. */}}
+          {{- with (.Values.affinity).nodeAffinity }}
+          affinity: {nodeAffinity: {{ toJson . }}}
           {{- end }}
           securityContext:
             runAsNonRoot: true
@@ -58,8 +57,12 @@ spec:
                 {{- if eq $engine "store" }}
                 - {name: BACKUP_DIVVY, value: dotnet /app/divvy.dll}
                 - {name: BACKUP_ENDPOINTS, value: "{{ range until (int .Values.replicas) }}{{ $name }}-{{ . }}.{{ $name }}-peers:2379 {{ end }}"}
-                {{- else if .Values.env.Divvy__Store__Schema }}
-                - {name: BACKUP_SCHEMA, value: {{ quote .Values.env.Divvy__Store__Schema }}}
+                {{- else }}
+                {{- range $variable, $value := .Values.env }}
+                {{- if eq (include "divvy.setting" $variable) "divvy__store__schema" }}
+                - {name: BACKUP_SCHEMA, {{ include "divvy.source" (list $variable $value) }}}
+                {{- end }}
+                {{- end }}
                 {{- end }}
               resources: {{ toJson $backup.resources }}
               securityContext:

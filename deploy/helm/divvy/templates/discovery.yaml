@@ -1,9 +1,5 @@
-{{- if and (eq .Values.mode "nodes") (eq .Values.nodes.discovery "kubernetes") -}}
+{{- if include "divvy.watchesPods" . -}}
 {{- $name := .Release.Name -}}
-apiVersion: v1
-kind: ServiceAccount
-metadata: {name: {{ $name }}}
----
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: {name: {{ $name }}-discovery}
@@ -15,5 +11,5 @@ kind: RoleBinding
 metadata: {name: {{ $name }}-discovery}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}-discovery}
 subjects:
-  - {kind: ServiceAccount, name: {{ $name }}}
+  - {kind: ServiceAccount, name: {{ (include "divvy.account" . | fromYaml).name | quote }}}
 {{- end }}

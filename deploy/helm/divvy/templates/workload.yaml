@@ -1,11 +1,8 @@
 {{- include "divvy.check" . -}}
 {{- $name := .Release.Name -}}
-{{- $nodes := eq .Values.mode "nodes" -}}
-{{- $secret := include "divvy.peerSecret" . -}}
-{{- $env := dict -}}
-{{- if include "divvy.strict" . }}{{ $env = include "divvy.strictEnv" . | fromYaml }}{{ end -}}
-{{- range $variable, $value := .Values.env }}{{ $env = set $env $variable $value }}{{ end -}}
-{{- $watchesPods := and $nodes (eq .Values.nodes.discovery "kubernetes") -}}
+{{- $container := include (printf "divvy.%s" .Values.mode) . | fromYaml -}}
+{{- $files := include "divvy.files" . | fromYaml -}}
+{{- $account := include "divvy.account" . | fromYaml -}}
 {{- $diskless := include "divvy.diskless" . -}}
 apiVersion: apps/v1
 kind: {{ if $diskless }}Deployment{{ else }}StatefulSet{{ end }}
@@ -26,20 +23,21 @@ spec:
     matchLabels: {app: {{ $name }}}
   template:
     metadata:
-      labels: {app: {{ $name }}}
+      labels: {{ include "divvy.texts" (list "podLabels" (merge (dict "app" $name) (.Values.podLabels | default dict))) }}
+      {{- with .Values.podAnnotations }}
+      annotations: {{ include "divvy.texts" (list "podAnnotations" .) }}
+      {{- end }}
     spec:
       terminationGracePeriodSeconds: 50
-      automountServiceAccountToken: {{ $watchesPods }}
-      {{- if $watchesPods }}
-      serviceAccountName: {{ $name }}
+      automountServiceAccountToken: {{ $account.automount }}
+      {{- with $account.name }}
+      serviceAccountName: {{ quote . }}
       {{- end }}
       # Service link variables could be mistaken for settings: DIVVY_*, ETCD_*.
       enableServiceLinks: false
-      {{- with .Values.imagePullSecrets }}
-      imagePullSecrets:
-        {{- range . }}
-        - {name: {{ quote . }}}
-        {{- end }}
+      {{- with include "divvy.placement" . }}{{ trim . | nindent 6 }}{{ end }}
+      {{- with .Values.affinity }}
+      affinity: {{ toJson . }}
       {{- end }}
       securityContext:
         runAsNonRoot: true
@@ -48,7 +46,7 @@ spec:
         fsGroup: 1654
         seccompProfile: {type: RuntimeDefault}
       topologySpreadConstraints:
-        {{- range .Values.spreadOver }}
+        {{- range .Values.spreadOver | default list | uniq }}
         - topologyKey: {{ quote . }}
           maxSkew: 1
           whenUnsatisfiable: DoNotSchedule
@@ -63,11 +61,12 @@ spec:
       containers:
         - name: {{ $name }}
           image: {{ quote .Values.image }}
-          {{- include (printf "divvy.%s" .Values.mode) . | nindent 10 }}
-            {{- range $variable, $value := $env }}
-            {{- /* Helm reads a number in a file as a float, which it would print with an exponent. */}}
-            - {name: {{ quote $variable }}, value: {{ ternary (int64 $value) $value (kindIs "float64" $value) | quote }}}
-            {{- end }}
+          {{- omit $container "env" | toYaml | nindent 10 }}
+          env:
+            {{- include "divvy.env" (list . $container.env) | trim | nindent 12 }}
+          {{- with .Values.envFrom }}
+          envFrom: {{ toJson . }}
+          {{- end }}
           startupProbe:
             httpGet: {path: /health, port: http}
             periodSeconds: 2
@@ -90,25 +89,9 @@ spec:
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
           volumeMounts:
-            {{- if not $diskless }}
-            - {name: data, mountPath: /var/lib/divvy}
-            {{- else }}
-            - {name: database, mountPath: /etc/divvy-database, readOnly: true}
-            {{- end }}
-            - {name: secret, mountPath: /etc/divvy, readOnly: true}
-            {{- if $secret }}
-            - {name: node-secret, mountPath: /etc/divvy-nodes, readOnly: true}
-            {{- end }}
-            - {name: tmp, mountPath: /tmp}
+            {{- toYaml $files.volumeMounts | nindent 12 }}
       volumes:
-        {{- if $diskless }}
-        - {name: database, secret: {secretName: {{ include "divvy.databaseSecret" . | quote }}}}
-        {{- end }}
-        - {name: secret, secret: {secretName: {{ quote .Values.usersSecret }}}}
-        {{- if $secret }}
-        - {name: node-secret, secret: {secretName: {{ quote $secret }}}}
-        {{- end }}
-        - {name: tmp, emptyDir: {}}
+        {{- toYaml $files.volumes | nindent 8 }}
   {{- if not $diskless }}
   volumeClaimTemplates:
     - metadata: {name: data}

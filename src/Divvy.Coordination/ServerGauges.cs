@@ -37,6 +37,7 @@ internal static class ServerGauges
         });
         metrics.Gauge("divvy.quarantined", "1 for each key and method that has ended several processes.", () =>
             Quarantined(mirror.Current, server.Time.GetUtcNow().ToUnixTimeMilliseconds()));
+        new LoadGauges(metrics.Meter, mirror).AddAll();
         new MonitoringGauges(metrics.Meter, mirror, server.History.Stores, server.Time).AddAll();
         metrics.Gauge("divvy.store.used_bytes", "Size of this member's store, as its limit for values counts it.", () =>
             OfOwnMember(server, member => member.Bytes));

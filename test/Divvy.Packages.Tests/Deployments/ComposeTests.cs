@@ -1,6 +1,4 @@
 using Divvy.TestKit;
-using YamlDotNet.Serialization;
-using YamlDotNet.Serialization.NamingConventions;
 
 namespace Divvy.Packages.Tests.Deployments;
 
@@ -10,9 +8,8 @@ public sealed class ComposeTests
     [Fact]
     public async Task Commands_HaveVerbsAndFlagsThatDivvyKnows()
     {
-        var yaml = new DeserializerBuilder().WithNamingConvention(CamelCaseNamingConvention.Instance).IgnoreUnmatchedProperties().Build();
         var commands = Directory.GetFiles(PackageFeed.Repository("deploy/compose"))
-            .SelectMany(file => yaml.Deserialize<ComposeFile>(File.ReadAllText(file)).Services.Values)
+            .SelectMany(file => ComposeFile.Parse(File.ReadAllText(file)).Services.Values)
             .Select(service => service.Command).Where(command => command.Length > 0)
             .ToLookup(command => string.Join(' ', command.TakeWhile(word => word[0] != '-')));
 
@@ -24,15 +21,5 @@ public sealed class ComposeTests
             foreach (var flag in verb.SelectMany(command => command).Where(word => word[0] == '-'))
                 help.ShouldMatch($"{flag.Split('=')[0]}[ ,]");
         }
-    }
-
-    private sealed class ComposeFile
-    {
-        public Dictionary<string, Service> Services { get; set; } = [];
-    }
-
-    private sealed class Service
-    {
-        public string[] Command { get; set; } = [];
     }
 }

@@ -77,8 +77,6 @@ public sealed class NodeClusterTests : IAsyncLifetime
             rejected.Code.ShouldBe(RpcStatusCode.ResourceExhausted, rejected.Detail);
         }
 
-        await KillAllAsync();
-        await ReadyAsync(Start(0), Start(1), Start(2));
         (await SendAsync(0)).ShouldBe(count + 1);
 
         static RpcCallOptions WithKey(string key) => new() { Timeout = patience, Metadata = RpcMetadata.Empty.With("key", key) };

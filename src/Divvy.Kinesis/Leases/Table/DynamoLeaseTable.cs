@@ -155,21 +155,26 @@ internal sealed class DynamoLeaseTable : ILeaseTable
     /// <inheritdoc/>
     public async Task<IReadOnlyList<string>> ReadKclWorkersAsync(CancellationToken cancellationToken)
     {
-        var found = await ReadOfAsync(leases).ConfigureAwait(false);
-        try
+        var items = await ItemsAsync(leases).ConfigureAwait(false);
+        foreach (var suffix in (string[])[KclWorkerRow.TableSuffix, KclMigrationRow.TableSuffix])
         {
-            found.AddRange(await ReadOfAsync(leases + KclWorkerRow.TableSuffix).ConfigureAwait(false));
-        }
-        catch (LeaseStoreException failure) when (failure.InnerException is ResourceNotFoundException
-            or AmazonServiceException { ErrorCode: "AccessDeniedException" })
-        {
-            // Most applications have no such table, and no right to one.
+            try
+            {
+                items.AddRange(await ItemsAsync(leases + suffix).ConfigureAwait(false));
+            }
+            catch (LeaseStoreException failure) when (failure.InnerException is ResourceNotFoundException
+                or AmazonServiceException { ErrorCode: "AccessDeniedException" })
+            {
+                // Most applications have no such table, and no right to one.
+            }
         }
 
-        return [.. found.Distinct()];
+        if (items.Exists(KclMigrationRow.IsCompatibleWithKcl2))
+            return [];
+        return [.. items.Select(item => KclWorkerRow.Read(item, time.GetUtcNow())).OfType<string>().Distinct()];
 
-        Task<List<string>> ReadOfAsync(string table) =>
-            ScanAsync(table, item => KclWorkerRow.Read(item, time.GetUtcNow()), isConsistent: false, cancellationToken);
+        Task<List<Dictionary<string, AttributeValue>>> ItemsAsync(string table) =>
+            ScanAsync(table, static item => item, isConsistent: false, cancellationToken);
     }
 
     /// <inheritdoc/>

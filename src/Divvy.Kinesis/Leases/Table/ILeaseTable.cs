@@ -51,7 +51,8 @@ internal interface ILeaseTable
     /// <summary>All beats; may be a moment old.</summary>
     Task<IReadOnlyList<WorkerBeat>> ReadBeatsAsync(CancellationToken cancellationToken);
 
-    /// <summary>The workers of KCL 3 that have reported their metrics lately.</summary>
+    /// <summary>The workers of KCL 3 that have reported their metrics lately, and look for leases that are
+    /// assigned to them.</summary>
     Task<IReadOnlyList<string>> ReadKclWorkersAsync(CancellationToken cancellationToken);
 
     /// <summary>Writes a beat. False: another process has the worker's id.</summary>

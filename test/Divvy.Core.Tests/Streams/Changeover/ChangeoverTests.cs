@@ -40,12 +40,18 @@ public sealed class ChangeoverTests
 
     [Theory]
     [MemberData(nameof(Waits))]
-    public void ToKcl2_OneAtATimeAndTheLastStoppedFirst_LeavesNoLeaseUnread(int wait)
+    public void ToKcl2_OneAtATimeAndTheLastStoppedFirst_LeavesNoLeaseUnread(int wait) => ToTakers(2, wait);
+
+    [Theory]
+    [MemberData(nameof(Waits))]
+    public void ToKcl3CompatibleWithKcl2_AsToKcl2_LeavesNoLeaseUnread(int wait) => ToTakers(3, wait);
+
+    private static void ToTakers(int version, int wait)
     {
         var fleet = Ours();
         for (var number = 0; number < Workers - 1; number++)
         {
-            fleet.StartTheirs($"java-{number}", 2);
+            fleet.StartTheirs($"java-{number}", version, isCompatible: version == 3);
             fleet.Run(wait);
             fleet.StopOurs($"net-{number}");
             fleet.Run(100);
@@ -53,7 +59,7 @@ public sealed class ChangeoverTests
 
         fleet.StopOurs($"net-{Workers - 1}");
         fleet.Run(3);
-        fleet.StartTheirs("java-last", 2);
+        fleet.StartTheirs("java-last", version, isCompatible: version == 3);
         fleet.Run(60);
 
         ShouldBeWhole(fleet, LeaseSeconds);

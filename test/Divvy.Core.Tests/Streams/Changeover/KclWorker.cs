@@ -16,6 +16,10 @@ internal sealed class KclWorker(string name, int version, LeaseWorld world)
 
     public string Name => name;
 
+    /// <summary>A worker of KCL 3 in the mode that is compatible with KCL 2: it reports metrics and hands leases over, but
+    /// takes leases as KCL 2 does, and no leader assigns any.</summary>
+    public bool IsCompatible { get; init; }
+
     /// <summary>What it reads, with the counter it expects.</summary>
     public SortedDictionary<string, long> Holds { get; } = new(StringComparer.Ordinal);
 
@@ -31,15 +35,16 @@ internal sealed class KclWorker(string name, int version, LeaseWorld world)
     {
         if (IsDue(ref renewAt, 3.308))
             Holds.Keys.ToList().ForEach(Renew);
-        if (version == 3 && IsDue(ref discoverAt, 9.975))
+        var isAssigned = version == 3 && !IsCompatible;
+        if (isAssigned && IsDue(ref discoverAt, 9.975))
         {
             foreach (var row in world.Table.Values.Where(row => row.Owner == name && row.YieldingOwner is null))
                 Holds.TryAdd(row.Key, row.Counter);
         }
 
-        if (version == 2 && IsDue(ref scanAt, 20.05))
+        if (!isAssigned && IsDue(ref scanAt, 20.05))
             Take(Available());
-        if (version == 3 && led is { Count: > 0 } && IsDue(ref scanAt, 20))
+        if (isAssigned && led is { Count: > 0 } && IsDue(ref scanAt, 20))
         {
             foreach (var row in Available())
                 world.Put(row with { Owner = led.MinBy(CountOf), YieldingOwner = null, Counter = row.Counter + 1 });

@@ -37,7 +37,8 @@ internal sealed class MixedFleet
 
     public int HeldBy(string worker) => reading.Count(reader => reader.Worker == worker);
 
-    public void StartTheirs(string name, int version) => theirs.Add(new KclWorker(name, version, World));
+    public void StartTheirs(string name, int version, bool isCompatible = false) =>
+        theirs.Add(new KclWorker(name, version, World) { IsCompatible = isCompatible });
 
     public void StopTheirs(string name) => theirs.Single(worker => worker.Name == name).StoppedAt = World.Now;
 
@@ -45,7 +46,9 @@ internal sealed class MixedFleet
     {
         var worker = World.Worker(name);
         World.Leave(name);
-        worker.Machine.Bequeath(WithMetrics, worker.Local(World.Now));
+        // As the lease table selects them: see KclMigrationRow.
+        var heirs = theirs.Exists(other => other.IsCompatible) ? [] : WithMetrics;
+        worker.Machine.Bequeath(heirs, worker.Local(World.Now));
         while (!worker.Machine.IsIdle)
             Tick();
         World.Kill(name);

@@ -19,6 +19,7 @@ internal sealed class LeaseDecision(LeaseSettings settings, LeaseTableView view,
         view.MarkFree(now);
         var plan = Plan();
         var asked = view.Rows.Values.Count(IsComing);
+        var room = new StrictRoom(settings, view, isHeld);
         foreach (var (key, seen) in view.Rows)
         {
             if (isHeld(key) || seen.IsBusy || !lineage.IsReady(seen.Row, settings.ParentsFirst) || IsDoubtful(seen))
@@ -26,9 +27,10 @@ internal sealed class LeaseDecision(LeaseSettings settings, LeaseTableView view,
             var target = plan.GetValueOrDefault(key);
             if (ShouldTake(seen, target))
             {
-                yield return LeaseWrite.Take(seen.Row, settings.Worker);
+                if (room.TryReserve(seen.Row))
+                    yield return LeaseWrite.Take(seen.Row, settings.Worker);
             }
-            else if (ShouldAsk(seen, target) && asked < settings.MaxAskedAtOnce)
+            else if (ShouldAsk(seen, target) && asked < settings.MaxAskedAtOnce && room.TryReserve(seen.Row))
             {
                 asked++;
                 if (seen.Row.HasThroughput || !view.IsForeign(seen.Row.Owner!))
@@ -128,7 +130,7 @@ internal sealed class LeaseDecision(LeaseSettings settings, LeaseTableView view,
                 draining.Add(key);
         }
 
-        var plan = LeaseShares.Plan(items, candidates);
+        var plan = LeaseShares.Plan(items, candidates, candidates.ConvertAll(view.CapOf));
         planned = plan.Values.CountBy(static worker => worker).ToDictionary(StringComparer.Ordinal);
         foreach (var key in draining)
             plan[key] = candidates.MinBy(worker => planned.GetValueOrDefault(worker)) ?? settings.Worker;

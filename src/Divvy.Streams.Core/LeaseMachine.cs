@@ -71,13 +71,16 @@ public sealed class LeaseMachine
     /// excluding Java KCL workers.</summary>
     public bool IsFirst(TimeSpan now) => leavingSince is null && !IsReplaced && view.IsFirst(now);
 
-    /// <summary>How many leases the fleet holds although the cap forbids it: <see cref="LeaseCap.Overload"/>.</summary>
-    public int Overload(TimeSpan now)
+    /// <summary>How many leases the workers hold above their caps.</summary>
+    public int Overload(TimeSpan now) => Caps(now).Excess;
+
+    /// <summary>The caps of the workers that take part, and the leases that count for them.</summary>
+    internal FleetCaps Caps(TimeSpan now)
     {
         var lineage = new Lineage(view.Rows.Values.Select(static seen => seen.Row));
         var unfinished = view.Rows.Values.Count(
             seen => lineage.IsReady(seen.Row, settings.ParentsFirst) && !lineage.IsDraining(seen.Row));
-        return LeaseCap.Overload(settings.MaxLeases, unfinished, Math.Max(1, Workers(now).Count));
+        return new FleetCaps(view.Staying(withSelf: true, now).ConvertAll(view.CapOf), unfinished);
     }
 
     /// <summary>What to do now.</summary>

@@ -59,10 +59,16 @@ public sealed record LeaseSettings(string Worker)
     /// <summary>How long a worker that leaves waits for others to ask for its leases.</summary>
     public TimeSpan LeaveGrace { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>The most leases a worker should hold. An even share of all leases keeps to it whenever that is
-    /// possible; when it is not, every lease has an owner all the same and the excess is shared evenly (<see
-    /// cref="LeaseCap"/>). Default: the KCL's, no limit.</summary>
-    public int MaxLeases { get; init; } = int.MaxValue;
+    /// <summary>The most leases a worker should hold. If the other workers cannot hold the rest, every lease has an
+    /// owner all the same and the excess is shared evenly. Default: the KCL's, no limit.</summary>
+    public int MaxLeases
+    {
+        get => Cap.Max;
+        init => Cap = Cap with { Max = value };
+    }
+
+    /// <summary>The cap, of which <see cref="MaxLeases"/> is a part.</summary>
+    internal WorkerCap Cap { get; init; } = WorkerCap.None;
 
     /// <summary>The most leases a worker asks others for at a time.</summary>
     public int MaxAskedAtOnce { get; init; } = 10;

@@ -19,6 +19,12 @@ public static class LeaseShares
     /// <param name="workers">Who can have some, in ordinal order, without doubles. Owners must be among them.</param>
     /// <returns>The worker for each lease. Empty when there is no worker.</returns>
     public static SortedDictionary<string, string> Plan(IReadOnlyList<ShareItem> items, IReadOnlyList<string> workers)
+        => Plan(items, workers, []);
+
+    /// <summary>Computes the assignment for workers with caps, which are in the order of the workers. It lacks the
+    /// leases that strict caps leave over.</summary>
+    internal static SortedDictionary<string, string> Plan(
+        IReadOnlyList<ShareItem> items, IReadOnlyList<string> workers, IReadOnlyList<WorkerCap> caps)
     {
         var plan = new SortedDictionary<string, string>(StringComparer.Ordinal);
         if (workers.Count == 0)
@@ -32,13 +38,16 @@ public static class LeaseShares
                 held[owners[item]]++;
         }
 
-        var quotas = Quotas(items.Count, held);
+        var quotas = caps.All(static cap => cap == WorkerCap.None)
+            ? Quotas(items.Count, held)
+            : new FleetCaps(caps, items.Count).Quotas(held);
         TakeSurplus(items, owners, held, quotas);
         for (var item = 0; item < items.Count; item++)
         {
             if (owners[item] < 0)
                 owners[item] = GiveToNeediest(held, quotas);
-            plan.Add(items[item].Key, workers[owners[item]]);
+            if (owners[item] >= 0)
+                plan.Add(items[item].Key, workers[owners[item]]);
         }
 
         return plan;
@@ -83,6 +92,7 @@ public static class LeaseShares
         }
     }
 
+    /// <summary>Returns the worker that gets a lease, or -1 if all have their quotas.</summary>
     private static int GiveToNeediest(int[] held, int[] quotas)
     {
         var neediest = 0;
@@ -92,6 +102,8 @@ public static class LeaseShares
                 neediest = worker;
         }
 
+        if (held[neediest] >= quotas[neediest])
+            return -1;
         held[neediest]++;
         return neediest;
     }

@@ -52,6 +52,10 @@ internal sealed class LeaseTableView(LeaseSettings settings, TimeSpan began)
     /// <summary>Whether a worker is one of the Java KCL: ours beat before they take anything.</summary>
     public bool IsForeign(string worker) => worker != settings.Worker && !workers.ContainsKey(worker);
 
+    /// <summary>A worker's cap. That of a worker of the Java KCL is unknown, and counts as none.</summary>
+    public WorkerCap CapOf(string worker) =>
+        worker == settings.Worker ? settings.Cap : workers.GetValueOrDefault(worker)?.Beat.Cap ?? WorkerCap.None;
+
     public void Forget(string key) => rows.Remove(key);
 
     /// <summary>Whether a worker lives: its beats are heard, or it holds a lease that is renewed.</summary>

@@ -6,4 +6,8 @@ namespace Divvy.Core.Streams;
 /// <param name="Count">Increases with every heartbeat. Workers compare this count, never a time.</param>
 /// <param name="IsLeaving">Whether the worker wants others to request its leases, and takes none.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record WorkerBeat(string Worker, string Incarnation, long Count, bool IsLeaving);
+public sealed record WorkerBeat(string Worker, string Incarnation, long Count, bool IsLeaving)
+{
+    /// <summary>The worker's cap on leases.</summary>
+    internal WorkerCap Cap { get; init; } = WorkerCap.None;
+}

@@ -20,6 +20,7 @@ namespace Divvy.Simulation.Streams;
 /// nothing, until they are replaced.</para>
 /// <para><b>One owner</b>: when a worker is granted a lease no other one that runs believes to hold it. (One that stands
 /// still cannot act on what it believes, and finds out when it goes on.)</para>
+/// <para><b>A strict cap holds</b>: a worker that has one never reads more open shards at once.</para>
 /// </summary>
 internal sealed class LeaseBook
 {
@@ -66,6 +67,10 @@ internal sealed class LeaseBook
                 report.Violated("one owner", $"{life} begins {row.Key}, which {owner.Life} still holds");
         }
 
+        var open = node.Held.Append(row.Key).Distinct().Count(IsOpen);
+        if (node.Cap.IsStrict && open > node.Cap.Max)
+            report.Violated("a strict cap holds", $"{life} begins {row.Key}, and reads {open} open shards with the cap {node.Cap}");
+
         if (!stream.Shards.TryGetValue(term.Shard, out var shard)
             || shard.Position(row.Checkpoint, latest: shard.Last) is not { } position)
             return null;
@@ -94,6 +99,10 @@ internal sealed class LeaseBook
         if (record == shard.Processed + 1)
             shard.Processed = record;
     }
+
+    /// <summary>After the stream was made again, a lease of the former one may be a draining parent, which does not count.</summary>
+    private bool IsOpen(string key) =>
+        stream.Shards.TryGetValue(key, out var shard) && !shard.Shard.IsClosed && leases.GetValueOrDefault(key)?.StreamEpoch == stream.Epoch;
 
     private SimShard? Overtaken(SimShard shard) => stream.Shards.Values.TakeWhile(other => other != shard)
         .FirstOrDefault(other => other.Processed < other.Last

@@ -1,3 +1,4 @@
+using Divvy.Core.Streams;
 using Divvy.Simulation.Runs;
 using Divvy.Simulation.World;
 
@@ -33,12 +34,18 @@ internal sealed class StreamFleet
 
     public void Add() => Start($"worker-{started++}");
 
+    /// <summary>Adds a worker that reads whatever the strict caps of the others leave over.</summary>
+    public void AddWithoutStrictCap() =>
+        Start($"worker-{started++}", settings with { HasMixedCaps = false });
+
     /// <summary>Starts a process of this name.</summary>
-    public void Start(string name)
+    public void Start(string name) => Start(name, settings);
+
+    private void Start(string name, StreamSettings own)
     {
         var drift = settings.Drift * ((random.Fraction() * 2) - 1);
         var node = new StreamNode(
-            world.Start(name, new ClockFault(TimeSpan.Zero, drift)), Service, Stream, book, settings);
+            world.Start(name, new ClockFault(TimeSpan.Zero, drift)), Service, Stream, book, own);
         nodes[name] = node;
         node.Start();
     }
@@ -104,6 +111,19 @@ internal sealed class StreamFleet
         if (Service.Leases.Values.FirstOrDefault(lease => lease.StreamEpoch != Stream.Epoch) is { } former)
             return $"the stream was made again, and there is still {former}";
         var counts = living.Select(static node => node.Held.Count()).ToList();
-        return counts.Max() - counts.Min() > 1 ? $"workers hold {string.Join('/', counts)}" : null;
+        return CanMoveForTheBetter(living, counts)
+            ? $"workers hold {string.Join('/', counts)} with caps {string.Join('/', living.Select(static node => node.Cap))}"
+            : null;
+    }
+
+    /// <summary>Whether moving one lease would lower an excess over a cap, or else make the counts more even.</summary>
+    private static bool CanMoveForTheBetter(IReadOnlyList<StreamNode> living, List<int> counts)
+    {
+        var workers = living.Zip(counts, static (node, count) => (node.Cap, Count: count)).ToList();
+        var worst = workers.Max(worker => Burden(worker.Cap, worker.Count));
+        return workers.Where(static worker => !worker.Cap.IsStrict || worker.Count < worker.Cap.Max)
+            .Any(worker => Burden(worker.Cap, worker.Count + 1).CompareTo(worst) < 0);
+
+        (int Excess, int Count) Burden(WorkerCap cap, int count) => (Math.Max(0, count - cap.At(counts.Sum(), counts.Count)), count);
     }
 }

@@ -25,6 +25,7 @@ internal sealed class StreamNode : Distribution.Node, ILeaseHolder
         this.stream = stream;
         this.settings = settings;
         random = process.World.Fork($"consumer {process.Name} {process.Incarnation}");
+        Cap = settings.CapOf(process.World.Fork($"cap {process.Name} {process.Incarnation}"));
         var options = new TableLeaseStoreOptions
         {
             ApplicationName = "application",
@@ -38,13 +39,15 @@ internal sealed class StreamNode : Distribution.Node, ILeaseHolder
             HandoffTimeout = settings.LeaseDuration * 3,
             ShardSyncInterval = settings.LeaseDuration / 2,
             CleanupInterval = settings.LeaseDuration * 2,
-            MaxLeasesPerWorker = settings.MaxLeases,
+            Cap = Cap,
             ParentsFirst = settings.ParentsFirst,
             InitialPosition = settings.AtLatest ? Checkpoint.Latest : Checkpoint.TrimHorizon,
             TimeProvider = process.Clock,
         };
         store = new TableLeaseStore(options, new SimLeaseTable(service, process), Life, null);
     }
+
+    public WorkerCap Cap { get; }
 
     /// <summary>It is ending by itself.</summary>
     public bool IsLeaving { get; private set; }

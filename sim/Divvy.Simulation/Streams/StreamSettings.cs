@@ -1,3 +1,4 @@
+using Divvy.Core.Streams;
 using Divvy.Simulation.World;
 
 namespace Divvy.Simulation.Streams;
@@ -37,6 +38,9 @@ internal sealed record StreamSettings
     /// <summary>When the stream is deleted and made again; null: it is not.</summary>
     public required TimeSpan? MadeAgainAt { get; init; }
 
+    /// <summary>Whether each process draws a cap of its own, instead of having <see cref="MaxLeases"/>.</summary>
+    public required bool HasMixedCaps { get; init; }
+
     public static StreamSettings Draw(SimRandom random) => new()
     {
         LeaseDuration = TimeSpan.FromSeconds(random.Pick([2, 3, 10])),
@@ -51,8 +55,13 @@ internal sealed record StreamSettings
         Drift = random.Pick([0, 0.005, 0.02]),
         AtLatest = random.Chance(0.3),
         MadeAgainAt = random.Chance(0.3) ? TimeSpan.FromSeconds(random.Between(3, 30)) : null,
+        HasMixedCaps = random.Chance(0.3),
     };
 
+    public WorkerCap CapOf(SimRandom random) => HasMixedCaps
+        ? new(random.Pick([1, 2, 5, 10]), IsEvenShare: random.Chance(0.4), IsStrict: random.Chance(0.6))
+        : new(MaxLeases);
+
     public override string ToString() => FormattableString.Invariant(
-        $"{Workers} workers, {Shards} shards, leases of {LeaseDuration.TotalSeconds} s, parents first: {ParentsFirst}, at the newest: {AtLatest}, made again: {MadeAgainAt}");
+        $"{Workers} workers, {Shards} shards, leases of {LeaseDuration.TotalSeconds} s, parents first: {ParentsFirst}, at the newest: {AtLatest}, made again: {MadeAgainAt}, mixed caps: {HasMixedCaps}");
 }

@@ -8,7 +8,7 @@ namespace Divvy.Simulation.Streams;
 /// Workers share the shards of a stream by the lease table, while workers and shards come and go and faults strike the
 /// workers and the table.
 /// <para>Phases: faults; then everything heals, and within a bound every shard must be held, closed ones finished, and
-/// workers differ by one lease at most; then a calm, in which nothing moves.</para>
+/// workers differ by one lease at most, as far as their caps allow; then a calm, in which nothing moves.</para>
 /// </summary>
 internal sealed class StreamWorkload : IWorkload
 {
@@ -39,6 +39,8 @@ internal sealed class StreamWorkload : IWorkload
 
         world.Trace.Add(TraceKind.Phase, "run", "heal");
         disorder.HealAll();
+        if (settings.HasMixedCaps)
+            fleet.AddWithoutStrictCap();
         await ConvergeAsync(world, fleet, settings, report).ConfigureAwait(false);
         // Handoffs that were asked for before the last change may still end.
         await world.Delay(settings.LeaseDuration + settings.Yielding).ConfigureAwait(false);

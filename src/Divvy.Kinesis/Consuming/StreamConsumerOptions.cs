@@ -38,6 +38,9 @@ public sealed class StreamConsumerOptions
     /// <summary>The distributor options, used with <see cref="LeaseStoreKind.Distributor"/>.</summary>
     public DistributorOptions Distributor { get; } = new();
 
+    /// <summary>The cap on this worker's leases, with either lease store.</summary>
+    public LeaseCapOptions LeaseCap { get; } = new();
+
     /// <summary>Where reading starts in the shards that exist when the application first starts. Later child shards
     /// start at their oldest record, or at <see cref="InitialTimestamp"/> if nothing has been processed yet. Default:
     /// <see cref="StreamStart.TrimHorizon"/>, which skips no records.</summary>

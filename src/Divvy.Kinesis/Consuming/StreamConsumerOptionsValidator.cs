@@ -99,6 +99,7 @@ public sealed class StreamConsumerOptionsValidator : IValidateOptions<StreamCons
             "above 0 and at most a quarter of Table.LeaseDuration");
         errors.Positive(options.Table.MaxLeasesPerWorker);
         errors.Positive(options.Table.MaxLeasesToStealAtOnce);
+        LeaseCapOptions.Check(options, errors);
     }
 
     private static void CheckReading(StreamConsumerOptions options, OptionErrors errors)

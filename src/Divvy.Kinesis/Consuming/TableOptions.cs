@@ -28,7 +28,7 @@ public sealed class TableOptions
     /// slow or has hundreds of leases is read less often. Default: 800 ms.</summary>
     public TimeSpan PollInterval { get; set; } = TimeSpan.FromMilliseconds(800);
 
-    /// <summary>The maximum number of leases per worker, as long as others can hold the rest. Default: no
+    /// <summary>Another name for <c>LeaseCap.Max</c>, which also applies with either lease store. Default: no
     /// limit.</summary>
     public int MaxLeasesPerWorker { get; set; } = int.MaxValue;
 

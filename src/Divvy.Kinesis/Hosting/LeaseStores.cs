@@ -83,7 +83,7 @@ public static class LeaseStores
             DynamoDb = dynamo,
             LeaseDuration = options.Table.LeaseDuration,
             PollInterval = options.Table.PollInterval,
-            MaxLeasesPerWorker = options.Table.MaxLeasesPerWorker,
+            Cap = LeaseCapOptions.Of(options),
             MaxLeasesToStealAtOnce = options.Table.MaxLeasesToStealAtOnce,
             ParentsFirst = options.ParentsFirst,
             InitialPosition = Start(options),

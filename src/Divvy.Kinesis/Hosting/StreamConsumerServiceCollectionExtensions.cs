@@ -21,7 +21,7 @@ public static class StreamConsumerServiceCollectionExtensions
     private static readonly SettingsSection settings = new(
         Section,
         new SettingsBinder().Object<StreamConsumerOptions>().Object<KinesisClientOptions>().Object<RetryOptions>()
-            .Object<TableOptions>().Object<DistributorOptions>().Object<PoisonOptions>()
+            .Object<TableOptions>().Object<DistributorOptions>().Object<PoisonOptions>().Object<LeaseCapOptions>()
             .List(text => new Uri(text.Contains("://", StringComparison.Ordinal) ? text : $"http://{text}")),
         typeof(StreamConsumerOptions));
 

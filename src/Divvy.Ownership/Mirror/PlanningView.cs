@@ -40,7 +40,7 @@ internal static class PlanningView
             shards.Add(new PlanningShard(shard, null, null, [], ShardPhase.Stable, null, health.Of(shard).Penalised));
         var serving = space.Shards.Values.Where(shard => IsServed(shard.Record))
             .Select(shard => shard.Record.Owner!.Value).Distinct().Where(space.IsLive).ToHashSet();
-        return new PlanningInput
+        var input = new PlanningInput
         {
             Policy = config.ToPolicy(),
             Instances =
@@ -51,6 +51,7 @@ internal static class PlanningView
             ],
             Shards = shards.DrainToImmutable(),
         };
+        return LeaseCapCapacities.Apply(input, space);
     }
 
     /// <summary>The shards of the layout that have no record. One whose record cannot be read is not missing; of a

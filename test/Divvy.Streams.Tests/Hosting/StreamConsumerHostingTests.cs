@@ -55,6 +55,9 @@ public sealed class StreamConsumerHostingTests
             ["Divvy:Consumer:Streams:0"] = "orders",
             ["Divvy:Consumer:Kinesis:Endpoint"] = "http://127.0.0.1:4567",
             ["Divvy:Consumer:Table:MaxLeasesPerWorker"] = "7",
+            ["Divvy:Consumer:LeaseCap:Max"] = "7",
+            ["Divvy:Consumer:LeaseCap:EvenShare"] = "true",
+            ["Divvy:Consumer:LeaseCap:Strict"] = "true",
         }).Build();
         using var provider = new ServiceCollection().AddSingleton<IConfiguration>(configuration)
             .AddStreamConsumer<LoggingProcessor>().BuildServiceProvider();
@@ -62,6 +65,7 @@ public sealed class StreamConsumerHostingTests
             .Get(typeof(LoggingProcessor).FullName);
 
         (options.ApplicationName, options.Streams.Single(), options.Table.MaxLeasesPerWorker).ShouldBe(("billing", "orders", 7));
+        (options.LeaseCap.Max, options.LeaseCap.EvenShare, options.LeaseCap.Strict).ShouldBe((7, true, true));
         options.Kinesis.Endpoint.ShouldBe(new Uri("http://127.0.0.1:4567"));
     }
 

@@ -27,6 +27,7 @@ internal sealed partial class LeaseLoop : IDisposable
     private readonly Lock gate = new();
     private readonly LeaseMachine machine;
     private readonly Dictionary<string, HeldTerm> terms = new(StringComparer.Ordinal);
+    private readonly CapWarnings capWarnings;
     private readonly TrialLock trials;
     private readonly SemaphoreSlim pulse = new(0);
     private readonly SemaphoreSlim slots;
@@ -37,7 +38,6 @@ internal sealed partial class LeaseLoop : IDisposable
     private bool isKnown;
     private int refusals;
     private int accepted;
-    private bool isOverloaded;
 
     public LeaseLoop(
         TableLeaseStoreOptions options, ILeaseTable table, string incarnation, LeaseMetrics metrics, ILogger logger)
@@ -49,6 +49,7 @@ internal sealed partial class LeaseLoop : IDisposable
         this.logger = logger;
         time = options.TimeProvider;
         began = time.GetTimestamp();
+        capWarnings = new(options.Cap, logger);
         trials = new(time);
         slots = new SemaphoreSlim(options.MaxWritesAtOnce);
         machine = new LeaseMachine(options.Settings, TimeSpan.Zero);
@@ -285,17 +286,16 @@ internal sealed partial class LeaseLoop : IDisposable
             var rows = await table.ReadAllAsync(isConsistent: false, timeout.Token).ConfigureAwait(false);
             var beats = await reading.ConfigureAwait(false);
             rows = [.. rows.Where(options.Keys.IsKnown)];
-            int overload;
+            FleetCaps? caps;
             lock (gate)
             {
                 machine.See(rows, beats, asked, Now);
-                overload = options.MaxLeasesPerWorker == int.MaxValue ? 0 : machine.Overload(Now);
+                caps = options.Cap == WorkerCap.None ? null : machine.Caps(Now);
             }
 
             metrics.Read(rows.Count);
-            if (overload > 0 && !isOverloaded)
-                LogOverload(overload, options.MaxLeasesPerWorker);
-            isOverloaded = overload > 0;
+            if (caps is not null)
+                capWarnings.Update(caps);
         }
         catch (Exception failure) when (failure is LeaseStoreException or OperationCanceledException)
         {
@@ -349,9 +349,8 @@ internal sealed partial class LeaseLoop : IDisposable
         {
             using var timeout = NewTimeout();
             var isFirst = !isKnown;
-            var isMine = await table.BeatAsync(
-                new WorkerBeat(options.WorkerId, incarnation, beat.Count, beat.IsLeaving), isFirst, timeout.Token)
-                .ConfigureAwait(false);
+            var row = new WorkerBeat(options.WorkerId, incarnation, beat.Count, beat.IsLeaving) { Cap = options.Cap };
+            var isMine = await table.BeatAsync(row, isFirst, timeout.Token).ConfigureAwait(false);
             metrics.Beat();
             isKnown = isMine;
             if (!IsReplaced(isMine))
@@ -434,11 +433,6 @@ internal sealed partial class LeaseLoop : IDisposable
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Lease {Key} is held, fence {Fence}")]
     private partial void LogGranted(string key, long fence);
-
-    [LoggerMessage(
-        Level = LogLevel.Warning,
-        Message = "{Leases} leases are held above the cap of {Cap} per worker to cover all shards: start more workers")]
-    private partial void LogOverload(int leases, int cap);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Lease {Key} is lost: {Reason}")]
     private partial void LogLost(string key, string reason);

@@ -50,8 +50,13 @@ public sealed class TableLeaseStoreOptions
     /// 5 seconds.</summary>
     public TimeSpan LeaveGrace { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>The maximum number of leases per worker. See <see cref="LeaseCap"/>. Default: no limit.</summary>
-    public int MaxLeasesPerWorker { get; init; } = int.MaxValue;
+    /// <summary>The maximum number of leases of this worker, as long as others can hold the rest. Default: no
+    /// limit.</summary>
+    public int MaxLeasesPerWorker
+    {
+        get => Cap.Max;
+        init => Cap = Cap with { Max = value };
+    }
 
     /// <summary>The maximum number of leases requested from other workers at a time. Default: 10 (KCL: 1).</summary>
     public int MaxLeasesToStealAtOnce { get; init; } = 10;
@@ -81,6 +86,9 @@ public sealed class TableLeaseStoreOptions
     /// <summary>The clock for leases. Only its monotonic timestamps and its timers are used for them.</summary>
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;
 
+    /// <summary>The cap, of which <see cref="MaxLeasesPerWorker"/> is a part.</summary>
+    internal WorkerCap Cap { get; init; } = WorkerCap.None;
+
     /// <summary>What the rules need of this.</summary>
     internal LeaseSettings Settings => new(WorkerId)
     {
@@ -88,7 +96,7 @@ public sealed class TableLeaseStoreOptions
         PollInterval = PollInterval,
         HandoffTimeout = HandoffTimeout,
         LeaveGrace = LeaveGrace,
-        MaxLeases = MaxLeasesPerWorker,
+        Cap = Cap,
         MaxAskedAtOnce = MaxLeasesToStealAtOnce,
         ParentsFirst = ParentsFirst,
     };

@@ -11,6 +11,7 @@ internal static class WorkerRow
 
     private const string Count = "beat";
     private const string Leaving = "leaving";
+    private const string Cap = "leaseCap";
 
     public static WorkerBeat? Read(Dictionary<string, AttributeValue> item) =>
         LeaseRow.Text(item, Worker) is { } worker && LeaseRow.Text(item, Incarnation) is { } incarnation
@@ -19,6 +20,9 @@ internal static class WorkerRow
                 incarnation,
                 LeaseRow.Number(item, Count) ?? 0,
                 item.TryGetValue(Leaving, out var leaving) && leaving.BOOL == true)
+            {
+                Cap = WorkerCap.Parse(LeaseRow.Text(item, Cap)),
+            }
             : null;
 
     public static Dictionary<string, AttributeValue> Of(WorkerBeat beat) => new(StringComparer.Ordinal)
@@ -27,5 +31,6 @@ internal static class WorkerRow
         [Incarnation] = new() { S = beat.Incarnation },
         [Count] = LeaseRow.Of(beat.Count),
         [Leaving] = new() { BOOL = beat.IsLeaving },
+        [Cap] = new() { S = beat.Cap.ToString() },
     };
 }

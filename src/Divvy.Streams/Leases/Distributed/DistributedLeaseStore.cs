@@ -26,8 +26,8 @@ namespace Divvy.Streams.Leases.Distributed;
 /// never move backward</em>: the writes of a term are sequential and each identifies the row that it replaces, so a
 /// late attempt changes nothing. <em>Children after their parents</em>: a shard is added to the namespace only when its
 /// parents are finished; for a split, in the transaction that finishes the parent.</para>
-/// <para>No lease cap is needed: the planner assigns every lease and keeps the workers' counts within one of each
-/// other. Parents that are fully read count like any other lease until they are finished. Thread-safe.</para>
+/// <para>The planner assigns every lease, in proportion to the workers' capacities and within their caps where it
+/// can. Parents that are fully read count like any other lease until they are finished. Thread-safe.</para>
 /// </remarks>
 public sealed partial class DistributedLeaseStore : ILeaseStore
 {

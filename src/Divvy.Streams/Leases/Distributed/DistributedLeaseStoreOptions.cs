@@ -77,6 +77,9 @@ public sealed class DistributedLeaseStoreOptions
     /// <summary>The source of jitter, for the simulator. Null: the system's.</summary>
     internal Random? Dice { get; init; }
 
+    /// <summary>The cap on this worker's leases.</summary>
+    internal WorkerCap Cap { get; init; } = WorkerCap.None;
+
     /// <summary>The streams' keys, as the store found them when it started.</summary>
     internal LeaseKeys Keys
     {
@@ -92,6 +95,7 @@ public sealed class DistributedLeaseStoreOptions
         InstanceId = WorkerId,
         TakesRequests = false,
         Capacity = Capacity,
+        Labels = Cap == WorkerCap.None ? [] : new Dictionary<string, string> { [WorkerCap.Label] = Cap.ToString() },
         MaxConcurrentHandlers = MaxHandoversAtOnce,
         DrainTimeout = DrainTimeout,
         DrainLinger = TimeSpan.Zero,

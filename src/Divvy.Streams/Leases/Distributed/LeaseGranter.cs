@@ -23,8 +23,10 @@ internal sealed partial class LeaseGranter(
 {
     private readonly ConcurrentDictionary<string, HeldLease> held = new(StringComparer.Ordinal);
 
-    /// <summary>Shards of no known stream. Theirs may be one that could not be read when this worker started.</summary>
+    /// <summary>Shards of no known stream. Theirs may be one that could not be read when this worker started.
+    /// Shards that wait for a slot under a strict cap are here too.</summary>
     private readonly ConcurrentDictionary<string, ShardContext> foreign = new(StringComparer.Ordinal);
+    private readonly LeaseSlots slots = new(options.Cap, keeper, logger);
     private int yields;
     private int yielding;
 
@@ -53,7 +55,14 @@ internal sealed partial class LeaseGranter(
             foreign[key] = shard;
             return;
         }
-        Begin(await ClaimAsync(stream, shard, cancellationToken).ConfigureAwait(false));
+        if (!slots.TryTake(shard))
+        {
+            await ClaimAsync(stream, shard, reader: null, cancellationToken).ConfigureAwait(false);
+            foreign[key] = shard;
+            keeper.Ask();
+            return;
+        }
+        Begin(await ClaimAsync(stream, shard, options.WorkerId, cancellationToken).ConfigureAwait(false));
     }
 
     public async ValueTask<HandOver?> PrepareDropAsync(ShardContext shard, CancellationToken cancellationToken)
@@ -116,14 +125,16 @@ internal sealed partial class LeaseGranter(
         }
     }
 
-    /// <summary>Begins the shards whose stream has become known since they were added.</summary>
+    /// <summary>Begins the shards whose stream has become known, or for which a slot has become free.</summary>
     public async Task BeginAdoptedAsync()
     {
         foreach (var (key, shard) in foreign.ToArray())
         {
             if (shard.OwnershipEnded.IsCancellationRequested || options.Keys.StreamOf(key) is not { } stream)
                 continue;
-            var lease = await ClaimAsync(stream, shard, CancellationToken.None).ConfigureAwait(false);
+            if (!slots.TryTake(shard))
+                continue;
+            var lease = await ClaimAsync(stream, shard, options.WorkerId, CancellationToken.None).ConfigureAwait(false);
             if (foreign.TryRemove(KeyValuePair.Create(key, shard)))
                 Begin(lease);
         }
@@ -142,7 +153,8 @@ internal sealed partial class LeaseGranter(
         await lease.Writing.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            var next = await ClaimAsync(stream, lease.Context, cancellationToken).ConfigureAwait(false);
+            var next = await ClaimAsync(stream, lease.Context, options.WorkerId, cancellationToken)
+                .ConfigureAwait(false);
             if (!End(lease))
                 return;
             holder.Lost(lease.Term);
@@ -163,10 +175,10 @@ internal sealed partial class LeaseGranter(
         holder.Granted(lease.Term);
     }
 
-    /// <summary>Writes into the row who holds it. Null: the shard has gone on, or is finished; the host will hear of
-    /// it.</summary>
+    /// <summary>Writes into the row who reads it, if anybody does. Null: the shard has gone on, or is finished; the
+    /// host will hear of it.</summary>
     private async Task<HeldLease?> ClaimAsync(
-        StreamIdentity stream, ShardContext shard, CancellationToken cancellationToken)
+        StreamIdentity stream, ShardContext shard, string? reader, CancellationToken cancellationToken)
     {
         var owner = Session();
         while (true)
@@ -185,7 +197,7 @@ internal sealed partial class LeaseGranter(
             var switched = row.Owner is not null && generation != shard.Generation.Value;
             var claimed = options.Keys.WithSource(row) with
             {
-                Owner = options.WorkerId,
+                Owner = reader,
                 Counter = row.Counter + 1,
                 OwnerSwitchesSinceCheckpoint = row.OwnerSwitchesSinceCheckpoint + (switched ? 1 : 0),
             };

@@ -34,6 +34,7 @@ internal sealed class LeaseStoreMaker : ILeaseStoreMaker
                 Shards = shards,
                 LeaseDuration = options.Distributor.LeaseDuration,
                 Capacity = options.Distributor.Capacity,
+                Cap = LeaseCapOptions.Of(options),
                 ParentsFirst = options.ParentsFirst,
                 InitialPosition = start,
                 RecreatedStream = options.RecreatedStream,

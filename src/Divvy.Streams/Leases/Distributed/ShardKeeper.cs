@@ -145,15 +145,28 @@ internal sealed partial class ShardKeeper(
     /// <summary>A shard as a lease, with those who hold it now. One that an operator finished is finished.</summary>
     private static StreamLease ToLease(ShardInfo shard)
     {
-        var (lease, _) = LeaseRow.Decode(shard.Shard.Value, shard.State);
-        return shard.IsFinished
-            ? lease with { Checkpoint = Checkpoint.ShardEnd }
-            : lease with
-            {
-                Owner = (shard.Next ?? shard.Owner)?.Value,
-                YieldingOwner = shard.Next is null ? null : shard.Owner?.Value,
-            };
+        var (lease, generation) = LeaseRow.Decode(shard.Shard.Value, shard.State);
+        if (shard.IsFinished)
+            return lease with { Checkpoint = Checkpoint.ShardEnd };
+        // An owner whose strict cap keeps it from reading the shard writes a row without an owner.
+        if (lease.Owner is null && generation == shard.Generation.Value)
+            return lease;
+        return lease with
+        {
+            Owner = (shard.Next ?? shard.Owner)?.Value,
+            YieldingOwner = shard.Next is null ? null : shard.Owner?.Value,
+        };
     }
+
+    /// <summary>The keys of closed shards that are read alongside their children, as last seen.</summary>
+    public HashSet<string> DrainingKeys() =>
+    [
+        .. from stream in options.Keys.Streams
+           where !options.ParentsFirst && looks.ContainsKey(stream.Name)
+           from shard in looks[stream.Name].Look.Shards
+           where shard.IsClosed
+           select options.Keys.KeyOf(stream, shard.Id),
+    ];
 
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 

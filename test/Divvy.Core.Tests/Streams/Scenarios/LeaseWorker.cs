@@ -12,6 +12,8 @@ internal sealed class LeaseWorker(string name, LeaseMachine machine, TimeSpan bo
     /// <summary>When it was started: its clock begins at zero then.</summary>
     public TimeSpan Born => born;
 
+    public WorkerCap Cap { get; init; } = WorkerCap.None;
+
     public bool IsUp { get; set; } = true;
 
     public bool IsPaused { get; set; }

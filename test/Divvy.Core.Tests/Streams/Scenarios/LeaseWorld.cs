@@ -27,7 +27,7 @@ internal sealed class LeaseWorld
     public void Start(string name, Func<LeaseSettings, LeaseSettings>? with = null)
     {
         var settings = (with ?? (static same => same))(new LeaseSettings(name));
-        workers[name] = new LeaseWorker(name, new LeaseMachine(settings, TimeSpan.Zero), Now);
+        workers[name] = new LeaseWorker(name, new LeaseMachine(settings, TimeSpan.Zero), Now) { Cap = settings.Cap };
     }
 
     public LeaseWorker Worker(string name) => workers[name];
@@ -104,7 +104,7 @@ internal sealed class LeaseWorld
                 machine.SeeRow(read.Key, table.GetValueOrDefault(read.Key), now);
                 break;
             case LeaseAction.Beat beat:
-                beats[worker.Name] = new WorkerBeat(worker.Name, $"{worker.Born}", beat.Count, beat.IsLeaving);
+                beats[worker.Name] = new WorkerBeat(worker.Name, $"{worker.Born}", beat.Count, beat.IsLeaving) { Cap = worker.Cap };
                 break;
             case LeaseAction.Write write:
                 WriteAndTell(worker, write.Change);

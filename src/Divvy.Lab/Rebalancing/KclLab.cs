@@ -12,9 +12,10 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Divvy.Lab.Rebalancing;
 
-/// <summary>The experiment of the guide as one asserting run: emulators, worker processes of this binary. Two
-/// stages, each with a stream, an application and workers of its own: the guide's phases and what may befall a worker;
-/// and many leases. Records flow through the first from phase 2 to its end, and are accounted for there.</summary>
+/// <summary>The experiment of the guide as one asserting run: emulators, worker processes of this binary. Each
+/// stage has a stream, an application and workers of its own: the guide's phases and what may befall a worker; the cap;
+/// children that start at once; and many leases. Records flow through the first from phase 2 to its end, and are
+/// accounted for there.</summary>
 internal sealed class KclLab(
     KclSettings settings, CommandConsole console, TextWriter progress, Action<ScenarioReport> finished)
 {
@@ -31,6 +32,10 @@ internal sealed class KclLab(
         new LeaveInOrder(), new PauseWorker(), new KillWorker(),
     ];
 
+    private static Scenario<KclStage>[] OfTheCap => [new CapLeases()];
+
+    private static Scenario<KclStage>[] OfChildren => [new ChildrenAtOnce()];
+
     private static Scenario<KclStage>[] OfMany =>
     [
         new ManyLeases(), new SteadyLeases("many-cost", "what 500 quiet leases cost", settings => settings.ManyShards),
@@ -38,7 +43,7 @@ internal sealed class KclLab(
 
     /// <summary>Names of all scenarios, as <c>--only</c> takes them. Those of the guide build on each other.</summary>
     public static IReadOnlyList<string> Names =>
-        [.. OfTheGuide.Concat(OfMany).Select(scenario => scenario.Name)];
+        [.. OfTheGuide.Concat(OfTheCap).Concat(OfChildren).Concat(OfMany).Select(scenario => scenario.Name)];
 
     public async Task<KclReport> RunAsync(CancellationToken cancellationToken)
     {
@@ -49,6 +54,8 @@ internal sealed class KclLab(
             await etcd.StartAsync(cancellationToken);
             var server = settings.UsesTable ? null : await StartServerAsync(processes, etcd, cancellationToken);
             await RunStageAsync("guide", OfTheGuide, settings.Shards, [], server, cancellationToken);
+            await RunStageAsync("cap", OfTheCap, settings.Shards, [], server, cancellationToken);
+            await RunStageAsync("children", OfChildren, shards: 1, [], server, cancellationToken);
             string[] quiet = ["--max-idle", new Duration(settings.ManyMaxIdle).ToString()];
             await RunStageAsync("many", OfMany, settings.ManyShards, quiet, server, cancellationToken);
         }

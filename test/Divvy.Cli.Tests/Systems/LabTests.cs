@@ -38,6 +38,20 @@ public sealed class LabTests
         File.ReadAllText(report.File("report.md")).ShouldContain("6/6/6/6/6 (it is 6/6/6/6/6)");
     }
 
+    [InstalledFact("node", "npm")]
+    public async Task Kcl_CapAndChildren_HoldOnBothLeaseStores()
+    {
+        foreach (var store in (string[])["dynamodb", "divvy"])
+        {
+            using var report = new TempDirectory();
+
+            var result = await LabResult.RunSafelyAsync($"kcl --only cap,children --lease-store {store} --lease-duration 20s --report", report.Path);
+
+            result.Names.ShouldBe(["cap", "children"]);
+            File.ReadAllText(report.File("report.md")).ShouldContain("min(10, ceil(20 / 3)) = 7 (it is 7/7/6)");
+        }
+    }
+
     [Fact]
     public async Task HotPartition_UnderSkewedLoad_NamesTheHotKeyAndCachesIt()
     {

@@ -31,15 +31,21 @@ internal static class LookCommands
             return ExitCode.Ok;
         });
 
-    public static Command Analyze(LeaseVerb verb) => verb.Create(
+    public static Command Analyze(LeaseVerb verb) =>
+        Analyze(verb, new CapOptions("Check that no worker holds more leases than this."));
+
+    private static Command Analyze(LeaseVerb verb, CapOptions caps) => verb.Create(
         "analyze",
-        "Check how evenly the unfinished leases are distributed; exit code 1 if one has no owner, or an open "
-            + "shard has no reader.",
-        [],
+        "Check how evenly the unfinished leases are distributed; exit code 1 if one has no owner, an open "
+            + "shard has no reader, or a worker is above the given cap.",
+        [caps.Max, caps.EvenShare],
         async (call, read, stop) =>
         {
             var leases = LeaseDistribution.Of(await read());
             var unread = await UnreadAsync(call, leases, stop);
+            var cap = call.Parsed.GetValue(caps.Max) is { } max
+                ? CapAnalysis.Of(leases, max, call.Parsed.GetValue(caps.EvenShare))
+                : null;
             call.Say(
                 new
                 {
@@ -60,12 +66,15 @@ internal static class LookCommands
                     leases.Parents,
                     leases.Children,
                     Unread = unread,
+                    Cap = cap,
                 },
                 [
                     .. LeaseText.Analyze(leases),
+                    .. cap?.Describe() ?? [],
                     .. unread.Count == 0 ? [] : new[] { LeaseText.Unread(unread) },
                 ]);
-            return leases.Unassigned.Any() || unread.Count > 0 ? ExitCode.Failed : ExitCode.Ok;
+            var isAboveCap = cap is { Above.Count: > 0 };
+            return leases.Unassigned.Any() || unread.Count > 0 || isAboveCap ? ExitCode.Failed : ExitCode.Ok;
         });
 
     public static Command Export(LeaseVerb verb)

@@ -36,7 +36,7 @@ internal sealed class SplitUnderLoad() : Scenario<KclStage>("phase-2", "ten spli
     }
 
     /// <summary>A shard is split again when the stream was busy with the split before.</summary>
-    private static async Task SplitAsync(
+    public static async Task SplitAsync(
         KclStage stage, string shard, UInt128 middle, CancellationToken cancellationToken)
     {
         var deadline = DateTime.UtcNow + KclStage.Patience;

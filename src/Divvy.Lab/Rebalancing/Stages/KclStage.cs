@@ -128,6 +128,14 @@ internal sealed class KclStage(
         return worker;
     }
 
+    /// <summary>Whether a worker's log contains a phrase.</summary>
+    public bool HasLogged(KclWorker worker, string phrase)
+    {
+        var path = Directory.GetFiles(processes.Folder, $"*-{worker.Id}.log").Single();
+        using var log = new StreamReader(File.Open(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite));
+        return log.ReadToEnd().Contains(phrase, StringComparison.Ordinal);
+    }
+
     /// <summary>SIGTERM: it hands over and leaves.</summary>
     public async Task StopAsync(KclWorker worker)
     {

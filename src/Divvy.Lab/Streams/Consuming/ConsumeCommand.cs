@@ -22,6 +22,8 @@ internal sealed class ConsumeCommand
     private static readonly TimeSpan rateEach = TimeSpan.FromSeconds(5);
 
     private readonly LeaseOptions leases = new();
+    private readonly CapOptions cap = new(
+        "The maximum number of leases of this worker. It is exceeded if a shard would otherwise not be read.");
     private readonly Option<string> worker = new("--worker", "-w")
     {
         Description = "The worker's name, unique among running workers.",
@@ -68,7 +70,7 @@ internal sealed class ConsumeCommand
             [
                 consume.worker, .. consume.leases.All, consume.parentsFirst, consume.recreated, consume.leaseDuration,
                 consume.checkpoint, consume.idle, consume.maxIdle, consume.fanOut, consume.batchTime, consume.journal,
-                consume.yieldDelay, consume.logLevel,
+                consume.cap.Max, consume.cap.EvenShare, consume.cap.Strict, consume.yieldDelay, consume.logLevel,
             ],
             consume.RunAsync);
     }
@@ -120,6 +122,9 @@ internal sealed class ConsumeCommand
     {
         var parsed = call.Parsed;
         var options = leases.Read(parsed, call.Console, parsed.GetRequiredValue(worker), call.Stream);
+        options.LeaseCap.Max = parsed.GetValue(cap.Max);
+        options.LeaseCap.EvenShare = parsed.GetValue(cap.EvenShare);
+        options.LeaseCap.Strict = parsed.GetValue(cap.Strict);
         options.ParentsFirst = parsed.GetValue(parentsFirst);
         options.RecreatedStream = parsed.GetValue(recreated) == Refuse
             ? RecreatedStreamAction.Refuse

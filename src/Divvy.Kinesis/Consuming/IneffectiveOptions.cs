@@ -34,7 +34,6 @@ internal static class IneffectiveOptions
             (nameof(table.LeaseKeyFormat), table.LeaseKeyFormat != standard.LeaseKeyFormat),
             (nameof(table.LeaseDuration), table.LeaseDuration != standard.LeaseDuration),
             (nameof(table.PollInterval), table.PollInterval != standard.PollInterval),
-            (nameof(table.MaxLeasesPerWorker), table.MaxLeasesPerWorker != standard.MaxLeasesPerWorker),
             (nameof(table.MaxLeasesToStealAtOnce), table.MaxLeasesToStealAtOnce != standard.MaxLeasesToStealAtOnce));
     }
 

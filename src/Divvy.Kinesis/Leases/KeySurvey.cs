@@ -78,7 +78,7 @@ internal sealed partial class KeySurvey(
         {
             seen = await DescribeAsync(only, cancellationToken).ConfigureAwait(false);
         }
-        catch (KinesisException failure) when (failure is not StreamNotFoundException && !StartRetries.Passes(failure))
+        catch (KinesisException failure) when (StartRetries.IsDenied(failure))
         {
             // The watcher reports the missing permission.
         }

@@ -41,8 +41,9 @@ internal static partial class StartRetries
         }
     }
 
-    /// <summary>Whether a later attempt can succeed without a change of settings or permissions.</summary>
-    public static bool Passes(Exception failure) => AttemptsFor(failure) > 1;
+    /// <summary>Whether a call for an existing stream keeps failing until a permission or setting changes.</summary>
+    public static bool IsDenied(KinesisException failure) =>
+        failure is not StreamNotFoundException && AttemptsFor(failure) == 1;
 
     private static int AttemptsFor(Exception? failure) => failure switch
     {

@@ -118,9 +118,10 @@ internal sealed partial class StreamWatcher(
             var created = await source.GetCreationTimeAsync(stream, cancellationToken).ConfigureAwait(false);
             epoch = created?.ToUnixTimeSeconds() ?? epoch;
         }
-        catch (KinesisException failure) when (failure is not StreamNotFoundException)
+        catch (KinesisException failure) when (StartRetries.IsDenied(failure))
         {
             // Without it a stream that was made again is still noticed by contradictions, if it had been resharded.
+            // After a failure that passes, such a guess could end leases that another worker has just created.
             if (!isKnown)
                 LogNoEpoch(stream, failure.Message);
         }

@@ -67,5 +67,7 @@ internal sealed class FormerLeases(ILeaseTable table, StreamLook look, RevokedLe
 
     /// <summary>Whether nobody else has replaced it.</summary>
     private bool IsStill(StreamLease former, StreamLease present) =>
-        present.StreamEpoch is { } own && look.Epoch is { } now ? own < now : present.Checkpoint == former.Checkpoint;
+        present.StreamEpoch is { } own && look.Epoch is { } now
+            ? own < now
+            : present.Checkpoint == former.Checkpoint && present.StreamEpoch == former.StreamEpoch;
 }

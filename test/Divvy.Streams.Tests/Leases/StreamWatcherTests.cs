@@ -1,0 +1,60 @@
+using Divvy.Core.Streams;
+using Divvy.Streams.Kinesis;
+using Divvy.Streams.Leases;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Divvy.Streams.Tests.Leases;
+
+public sealed class StreamWatcherTests
+{
+    private static readonly StreamIdentity orders = new("orders", "7", 200);
+
+    [Fact]
+    public async Task Look_CreationTimeIsThrottled_FailsInsteadOfJudgingLeasesWithoutIt()
+    {
+        var source = new Source(new ThroughputExceededException("Rate exceeded", "LimitExceededException"));
+
+        await Should.ThrowAsync<ThroughputExceededException>(LookAsync(source, LeaseKeys.Fresh([orders])));
+    }
+
+    [Fact]
+    public async Task Look_CreationTimeIsDenied_GoesOnWithoutIt()
+    {
+        var source = new Source(new KinesisException("not authorized", "AccessDeniedException"));
+
+        (await LookAsync(source, LeaseKeys.Fresh([orders]))).Epoch.ShouldBeNull();
+    }
+
+    [Fact]
+    public async Task Look_PlainKeyOfAnotherStream_NamesThatStream()
+    {
+        var taken = new StreamLease("s") { Source = "returns" };
+
+        var failure = await Should.ThrowAsync<LeaseStoreException>(LookAsync(new Source(), LeaseKeys.Fresh([orders]), taken));
+
+        failure.Message.ShouldContain("for stream returns");
+    }
+
+    [Fact]
+    public async Task Look_OnlyLeasesOfAnEarlierStreamUnderOtherKeys_IsRefusedAsAsked()
+    {
+        var former = new StreamLease("7:orders:100:s");
+
+        var failure = await Should.ThrowAsync<LeaseStoreException>(LookAsync(new Source(), new LeaseKeys([orders], null), former));
+
+        failure.Message.ShouldContain("deleted and re-created");
+    }
+
+    private static Task<StreamLook> LookAsync(Source source, LeaseKeys keys, params StreamLease[] leases) =>
+        new StreamWatcher(source, RecreatedStreamAction.Refuse, "billing", TimeSpan.Zero, TimeProvider.System, NullLogger.Instance)
+            .LookAsync(orders, keys, _ => Task.FromResult<IReadOnlyList<StreamLease>>(leases), default);
+
+    private sealed class Source(KinesisException? failure = null) : IShardSource
+    {
+        public ValueTask<IReadOnlyList<StreamShard>> ListShardsAsync(string stream, CancellationToken cancellationToken) =>
+            new([new StreamShard("s", [], HashKeyRange.All, false)]);
+
+        public ValueTask<DateTimeOffset?> GetCreationTimeAsync(string stream, CancellationToken cancellationToken) =>
+            failure is null ? new(DateTimeOffset.FromUnixTimeSeconds(orders.CreationEpoch)) : throw failure;
+    }
+}

@@ -1,17 +1,19 @@
 using Divvy.Rpc;
 using Divvy.Rpc.Etcd;
+using Divvy.Rpc.Tls;
+using Microsoft.Extensions.Logging;
 
 namespace Divvy.Client.Etcd;
 
 /// <summary>The token of the client's user: fetched once for all calls, fetched anew when the store refused it. The
 /// store's simple tokens live five minutes after their last use, so refusal is normal. Thread-safe.</summary>
-internal sealed class AuthTokens(string? user, string? password) : IDisposable
+internal sealed class AuthTokens(EtcdClientOptions options, ILogger logger) : IDisposable
 {
     private readonly SemaphoreSlim single = new(1, 1);
     private volatile Fetched? current;
 
     /// <summary>A user was configured.</summary>
-    public bool Enabled => user is not null;
+    public bool Enabled => options.User is not null;
 
     /// <summary>The metadata of a call: that it needs a leader, and the token.</summary>
     public async ValueTask<RpcMetadata> MetadataAsync(
@@ -58,7 +60,7 @@ internal sealed class AuthTokens(string? user, string? password) : IDisposable
         {
             var response = await connection.Channel.UnaryAsync(
                 EtcdMethods.Authenticate,
-                new AuthenticateRequest { Name = user, Password = password ?? "" },
+                new AuthenticateRequest { Name = options.User, Password = ReadPassword() },
                 new RpcCallOptions { Timeout = timeout },
                 cancellationToken).ConfigureAwait(false);
             return response.Token;
@@ -66,7 +68,23 @@ internal sealed class AuthTokens(string? user, string? password) : IDisposable
         catch (RpcException refused) when (refused.Code == RpcStatusCode.FailedPrecondition)
         {
             // "authentication is not enabled": then no token is needed, until a call is told otherwise.
+            logger.AuthenticationIsOff(connection.Target, options.User);
             return null;
+        }
+    }
+
+    private string ReadPassword()
+    {
+        if (options.PasswordFile is not { } path)
+            return options.Password ?? "";
+        try
+        {
+            return SmallFile.ReadText(path).TrimEnd('\r', '\n');
+        }
+        catch (InvalidOperationException failure)
+        {
+            // The file may be in the middle of being replaced, so the call is retried.
+            throw new RpcException(RpcStatusCode.Unavailable, failure.Message);
         }
     }
 

@@ -37,7 +37,7 @@ public sealed class EtcdClient : IEtcdClient
         this.logger = logger ?? NullLogger.Instance;
         pool = new EndpointPool([.. channels.Select(
             channel => new EtcdConnection(channel, ownsChannels, this.timeProvider))]);
-        tokens = new AuthTokens(options.User, options.Password);
+        tokens = new AuthTokens(options, this.logger);
         runner = new CallRunner(pool, tokens, options, this.timeProvider, this.logger);
     }
 

@@ -28,6 +28,10 @@ public sealed record EtcdClientOptions
 
     public string? Password { get; init; }
 
+    /// <summary>The path of a file that contains the password, instead of <see cref="Password"/>. It is read at every
+    /// login, so a rotated password needs no restart. Default: none.</summary>
+    public string? PasswordFile { get; init; }
+
     /// <summary>The retry delay after all endpoints have failed once. It doubles each round. Default: 50 ms.</summary>
     public TimeSpan BackoffBase { get; init; } = TimeSpan.FromMilliseconds(50);
 
@@ -41,6 +45,9 @@ public sealed record EtcdClientOptions
     /// switches to another endpoint. Default: 15 seconds.</summary>
     public TimeSpan WatchIdleTimeout { get; init; } = TimeSpan.FromSeconds(15);
 
+    /// <summary>Returns the type name, and never the password.</summary>
+    public override string ToString() => nameof(EtcdClientOptions);
+
     /// <summary>Throws an <see cref="ArgumentException"/> that lists everything that is wrong.</summary>
     internal void Validate()
     {
@@ -51,6 +58,8 @@ public sealed record EtcdClientOptions
         errors.NotBelow(BackoffMax, BackoffBase);
         errors.Positive(WatchIdleTimeout);
         errors.Require(Password is null || User is not null, nameof(Password), $"requires a {nameof(User)}");
+        errors.Require(PasswordFile is null || User is not null, nameof(PasswordFile), $"requires a {nameof(User)}");
+        errors.Require(PasswordFile is null || Password is null, nameof(PasswordFile), $"excludes {nameof(Password)}");
         OptionErrors.ThrowIfAny(errors);
     }
 }

@@ -10,6 +10,9 @@ public static class EtcdEndpoints
     /// <exception cref="FormatException">Names the entry that is wrong, and how.</exception></summary>
     public static IReadOnlyList<Uri> Parse(string list)
     {
+        // This comes first, because the other messages quote the entry, and a password can contain any character.
+        if (list.LastIndexOf('@') is >= 0 and var at)
+            throw Wrong($"***{list[at..]}", "it has a user in it; set the user and the password separately");
         var entries = list.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         if (entries.Length == 0)
             throw new FormatException("no etcd endpoint is given; expected, for example, http://127.0.0.1:2379");
@@ -26,8 +29,6 @@ public static class EtcdEndpoints
             throw Wrong(entry, $"its scheme is {uri.Scheme}, only http and https are known");
         if (uri.PathAndQuery != "/" || uri.Fragment.Length > 0)
             throw Wrong(entry, "it has a path or a query");
-        if (uri.UserInfo.Length > 0)
-            throw Wrong(entry, "it has a user in it; give user and password as options");
         var authority = entry[(hasScheme ? entry.IndexOf("://", StringComparison.Ordinal) + 3 : 0)..].TrimEnd('/');
         var hasPort = authority.LastIndexOf(':') > authority.LastIndexOf(']');
         return hasPort ? uri : new UriBuilder(uri) { Port = DefaultPort }.Uri;

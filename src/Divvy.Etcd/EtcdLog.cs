@@ -11,6 +11,11 @@ internal static partial class EtcdLog
 
     [LoggerMessage(
         Level = LogLevel.Warning,
+        Message = "etcd at {Endpoint} has authentication off, so the user {User} is ignored until it is turned on")]
+    public static partial void AuthenticationIsOff(this ILogger logger, string endpoint, string? user);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
         Message = "The watch of {Range} lost {Endpoint} and resumes at revision {Revision}: {Failure}")]
     public static partial void WatchLost(
         this ILogger logger, string range, string endpoint, long revision, string failure);

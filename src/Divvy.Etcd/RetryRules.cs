@@ -16,6 +16,15 @@ internal static class RetryRules
 {
     private const string StorePrefix = "etcdserver: ";
 
+    private static readonly string[] tokenErrors =
+    [
+        StorePrefix + "invalid auth token",
+        StorePrefix + "revision of auth store is old",
+        StorePrefix + "user name is empty",
+        // Early releases of etcd 3.4 and 3.5 report a changed auth revision with this text and the status Unknown.
+        "auth: revision in header is old",
+    ];
+
     public static RetryVerdict Judge(RpcException failure)
     {
         if (NeedsToken(failure))
@@ -27,9 +36,12 @@ internal static class RetryRules
 
     /// <summary>The store wants a token, or another one.</summary>
     public static bool NeedsToken(RpcException failure) =>
-        Says(failure, "invalid auth token")
-        || Says(failure, "revision of auth store is old")
-        || Says(failure, "user name is empty");
+        Array.Exists(tokenErrors, text => failure.Detail.StartsWith(text, StringComparison.Ordinal));
+
+    /// <summary>The store has canceled a watch because of its token or its user's permissions.</summary>
+    public static bool IsAccessDenied(string cancelReason) =>
+        cancelReason.Contains("permission denied", StringComparison.Ordinal)
+        || Array.Exists(tokenErrors, text => cancelReason.Contains(text, StringComparison.Ordinal));
 
     private static bool WasNotProposed(RpcException failure) =>
         (failure.Code == RpcStatusCode.Unavailable

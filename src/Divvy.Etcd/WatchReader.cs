@@ -125,8 +125,7 @@ internal sealed class WatchReader(
             logger.WatchCompacted(range.Description, next, response.CompactRevision);
             return WatchBatch.Compacted(response.CompactRevision);
         }
-        var refused = response.CancelReason.Contains("permission denied", StringComparison.Ordinal)
-            || response.CancelReason.Contains("invalid auth token", StringComparison.Ordinal);
+        var refused = RetryRules.IsAccessDenied(response.CancelReason);
         var code = refused ? RpcStatusCode.PermissionDenied : RpcStatusCode.Unavailable;
         throw new RpcException(code, $"the server cancelled the watch: {response.CancelReason}");
     }
@@ -152,6 +151,8 @@ internal sealed class WatchReader(
             throw log.Failed(outcomeUnknown: false);
         }
 
+        // The store may restart, and forget the new token before it has confirmed the watch.
+        reauthenticated = false;
         logger.WatchLost(range.Description, connection.Target, next, failure.Message);
         pool.MoveOn(connection);
         failures = lived > options.BackoffMax ? 1 : failures + 1;

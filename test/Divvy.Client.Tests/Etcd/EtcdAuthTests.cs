@@ -1,5 +1,6 @@
 using Divvy.Client.Etcd;
 using Divvy.Rpc;
+using Divvy.TestKit;
 using Divvy.TestKit.Etcd;
 using static Divvy.Client.Tests.Etcd.TestClients;
 
@@ -98,9 +99,93 @@ public sealed class EtcdAuthTests
         await client.PutAsync("a", Bytes("2"));
     }
 
-    private static async Task<EtcdProcess> StartWithAuthAsync()
+    [EtcdFact]
+    public async Task CallsAndStreams_JsonWebTokenExpires_Continue()
     {
-        var etcd = await EtcdProcess.StartNewAsync();
+        using var directory = new TempDirectory();
+        await using var etcd = await StartWithAuthAsync(JsonWebTokens(directory, "4s"));
+        await using var client = ConnectAs(etcd, "root", "secret");
+        await using var watch = new WatchProbe(client.WatchAsync(EtcdRange.Key("a"), WatchOptions.Default));
+        await watch.NextAsync();
+        var lease = await client.GrantAsync(TimeSpan.FromMinutes(5));
+        var logins = await ReadLoginsAsync(etcd);
+
+        await Eventually.Until(
+            async () =>
+            {
+                var written = await client.PutAsync("a", Bytes("1"), lease.Id);
+                (await watch.NextAsync()).Revision.ShouldBe(written);
+                (await client.KeepAliveOnceAsync(lease.Id)).ShouldBe(lease.Ttl);
+                return await ReadLoginsAsync(etcd) != logins;
+            },
+            "another login");
+    }
+
+    [EtcdFact]
+    public async Task CallsAndStreams_AuthRevisionChanges_Continue()
+    {
+        using var directory = new TempDirectory();
+        await using var etcd = await StartWithAuthAsync(JsonWebTokens(directory, "1h"));
+        await using var client = ConnectAs(etcd, "root", "secret");
+        var lease = await client.GrantAsync(TimeSpan.FromMinutes(5));
+        await client.KeepAliveOnceAsync(lease.Id);
+
+        await ChangeAuthRevisionAsync("one");
+        await using var watch = new WatchProbe(client.WatchAsync(EtcdRange.Key("a"), WatchOptions.Default));
+        await watch.NextAsync();
+        await ChangeAuthRevisionAsync("two");
+        var written = await client.PutAsync("a", Bytes("1"), lease.Id);
+        await ChangeAuthRevisionAsync("three");
+
+        (await client.KeepAliveOnceAsync(lease.Id)).ShouldBe(lease.Ttl);
+        (await watch.NextAsync()).Revision.ShouldBe(written);
+
+        Task ChangeAuthRevisionAsync(string role) => etcd.ControlAsync("--user=root:secret", "role", "add", role);
+    }
+
+    [EtcdFact]
+    public async Task Calls_PasswordRotatedInItsFile_UseTheNewOne()
+    {
+        using var directory = new TempDirectory();
+        var file = directory.File("password");
+        await File.WriteAllTextAsync(file, "secret\n");
+        await using var etcd = await StartWithAuthAsync();
+        await using var client = new EtcdClient(Options(etcd.Endpoint) with { User = "root", PasswordFile = file });
+        var before = await client.PutAsync("a", Bytes("1"));
+
+        await ChangeRootPasswordAsync(etcd, "rotated");
+        (await Should.ThrowAsync<EtcdException>(client.PutAsync("a", Bytes("2")))).Hint.ShouldContain("password");
+        await File.WriteAllTextAsync(file, "rotated\r\n");
+
+        (await client.PutAsync("a", Bytes("2"))).ShouldBe(before + 1);
+    }
+
+    private static async Task ChangeRootPasswordAsync(EtcdProcess etcd, string password)
+    {
+        await using var control = ChildProcess.Start(
+            EtcdBinary.Control!, [$"--endpoints={etcd.Endpoint}", "--user=root:secret", "user", "passwd", "root", "--interactive=false"]);
+        await control.WriteLineAsync(password);
+        (await control.WaitForExitAsync()).ShouldBe(0, control.Tail());
+    }
+
+    private static string JsonWebTokens(TempDirectory directory, string ttl)
+    {
+        var key = directory.File("key");
+        File.WriteAllText(key, "a key that only this test uses");
+        return $"--auth-token=jwt,sign-method=HS256,priv-key={key},ttl={ttl}";
+    }
+
+    /// <summary>The line of etcd's metrics that counts the logins.</summary>
+    private static async Task<string> ReadLoginsAsync(EtcdProcess etcd)
+    {
+        using var http = new HttpClient();
+        return (await http.GetStringAsync($"{etcd.Endpoint}/metrics")).Split('\n')
+            .Single(line => line.StartsWith("grpc_server_started_total{grpc_method=\"Authenticate\""));
+    }
+
+    private static async Task<EtcdProcess> StartWithAuthAsync(params string[] flags)
+    {
+        var etcd = await EtcdProcess.StartNewAsync(new() { Arguments = ["--bcrypt-cost=4", .. flags] });
         await EnableAuthAsync(etcd);
         return etcd;
     }

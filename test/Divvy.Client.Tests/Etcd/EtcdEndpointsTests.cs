@@ -21,7 +21,8 @@ public sealed class EtcdEndpointsTests
     [InlineData(" , ", "no etcd endpoint is given")]
     [InlineData("ftp://a:1", "'ftp://a:1' is not an etcd endpoint: its scheme is ftp")]
     [InlineData("a:1,http://b:1/v3", "'http://b:1/v3' is not an etcd endpoint: it has a path")]
-    [InlineData("http://root:pw@a:1", "it has a user in it")]
+    [InlineData("http://root:pw@a:1", "'***@a:1' is not an etcd endpoint: it has a user in it")]
+    [InlineData("http://root:p,/@w@a:1", "'***@a:1' is not an etcd endpoint: it has a user in it")]
     [InlineData("a:port", "'a:port' is not an etcd endpoint")]
     public void Parse_BadEntry_IsNamedWithTheReason(string list, string expected) =>
         Should.Throw<FormatException>(() => EtcdEndpoints.Parse(list)).Message.ShouldContain(expected);

@@ -26,6 +26,7 @@ public sealed class RetryRulesTests
     [InlineData(RpcStatusCode.Unauthenticated, "etcdserver: invalid auth token", "Reauthenticate")]
     [InlineData(RpcStatusCode.InvalidArgument, "etcdserver: revision of auth store is old", "Reauthenticate")]
     [InlineData(RpcStatusCode.InvalidArgument, "etcdserver: user name is empty", "Reauthenticate")]
+    [InlineData(RpcStatusCode.Unknown, "auth: revision in header is old", "Reauthenticate")]
     public void Judge_Answer_IsWhatTheStoreMeansByIt(RpcStatusCode code, string detail, string verdict) =>
         RetryRules.Judge(new RpcException(code, detail)).ToString().ShouldBe(verdict);
 

@@ -28,6 +28,8 @@ public static class MethodRules
         SyncDatabaseRequest request => (AccessRole.Host, request.Namespace),
         SyncCrashesRequest request => (AccessRole.Host, request.Namespace),
         SyncShapesRequest request => (AccessRole.Host, request.Namespace),
+        PutTransferRequest request => (AccessRole.Host, request.Namespace),
+        TakeTransferRequest request => (AccessRole.Host, request.Namespace),
         _ => (AccessRole.Admin, null),
     };
 }

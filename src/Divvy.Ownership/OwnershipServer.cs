@@ -14,6 +14,7 @@ using Divvy.Coordination.Shapes;
 using Divvy.Coordination.Steps;
 using Divvy.Coordination.Streams;
 using Divvy.Coordination.Telemetry;
+using Divvy.Coordination.Transfers;
 using Divvy.Coordination.Values;
 using Divvy.Rpc;
 using Microsoft.Extensions.Logging;
@@ -117,6 +118,7 @@ internal sealed class OwnershipServer : IDisposable
     /// <summary>Binds the services of instances, routers and listed shards.</summary>
     public void MapTo(RpcServices services)
     {
+        var transfers = new TransferService(context.Store, context.Layout, context.Options);
         services.FindTable = values.FindTable;
         services.WriteTable = writer.TryWriteTableAsync;
         services
@@ -129,6 +131,8 @@ internal sealed class OwnershipServer : IDisposable
             .Unary(ValueMethods.SyncDatabase, databases.SyncAsync)
             .Unary(ValueMethods.SyncShapes, shapes.SyncAsync)
             .Unary(ValueMethods.SyncCrashes, crashService.SyncAsync)
+            .Unary(ValueMethods.PutTransfer, transfers.PutAsync)
+            .Unary(ValueMethods.TakeTransfer, transfers.TakeAsync)
             .Unary(ShardingMethods.AddShards, listing.AddAsync)
             .Unary(ShardingMethods.ReadShards, listing.ReadAsync)
             .Unary(ShardingMethods.WriteShardState, listing.WriteAsync)

@@ -17,6 +17,7 @@ internal sealed class HandlerRunner(
     HandOverInbox inbox,
     HandOverInbox kept,
     HandOverSender sender,
+    HandOverRelay relay,
     TimeProvider time,
     ILogger logger)
 {
@@ -76,6 +77,19 @@ internal sealed class HandlerRunner(
     private HandOver? Find(HandlerCall call) =>
         kept.Find(call.Shard, call.HandedOverAt) ?? inbox.Find(call.Shard, call.HandedOverAt);
 
+    /// <summary>Nothing can be sent to an instance without an address, so it takes the state from the servers.
+    /// </summary>
+    private async ValueTask TakeRelayedAsync(HandlerCall call)
+    {
+        if (options.TakesRequests || call.HandedOverAt == Revision.None || kept.Contains(call.Shard, call.HandedOverAt))
+            return;
+        var (state, reason) = await relay.TakeAsync(call.Shard, call.HandedOverAt).ConfigureAwait(false);
+        if (reason is null)
+            kept.TryKeep(call.Shard, call.HandedOverAt, state);
+        else
+            logger.HandOverFailed(call.Shard, options.InstanceId, reason);
+    }
+
     private FormerShard[] Find(IEnumerable<LeftShard> parents) =>
     [
         .. parents.Select(parent => new FormerShard(
@@ -91,6 +105,7 @@ internal sealed class HandlerRunner(
                 await handler.PrepareAddAsync(context, cancellationToken).ConfigureAwait(false);
                 return HandlerResult.Success;
             case HandlerKind.Add:
+                await TakeRelayedAsync(call).ConfigureAwait(false);
                 // Kept until the call succeeded, so that a repeated one gets it, too.
                 if (call.Parents.IsEmpty)
                     await handler.AddAsync(context, Find(call), cancellationToken).ConfigureAwait(false);
@@ -100,10 +115,11 @@ internal sealed class HandlerRunner(
                 return HandlerResult.Success;
             case HandlerKind.PrepareDrop:
                 var handOver = await handler.PrepareDropAsync(context, cancellationToken).ConfigureAwait(false);
-                if (handOver is not null)
+                if (handOver is not null || !options.TakesRequests)
                     kept.TryKeep(call.Shard, call.Revision, handOver);
                 return await SendAsync(call, handOver).ConfigureAwait(false);
             case HandlerKind.PassOn:
+                await TakeRelayedAsync(call).ConfigureAwait(false);
                 return await SendAsync(call, Find(call)).ConfigureAwait(false);
             case HandlerKind.Drop:
                 await handler.DropAsync(context, cancellationToken).ConfigureAwait(false);
@@ -115,14 +131,16 @@ internal sealed class HandlerRunner(
 
     private async ValueTask<HandlerResult> SendAsync(HandlerCall call, HandOver? handOver)
     {
-        if (handOver is null || call.Next is not { } next || call.NextAddress is not { Length: > 0 } address)
+        if (handOver is null || call.Next is not { } next)
             return HandlerResult.Success;
-        var reason = await sender.SendAsync(call.Shard, call.Revision, next, address, handOver).ConfigureAwait(false);
+        var reason = call.NextAddress is { Length: > 0 } address
+            ? await sender.SendAsync(call.Shard, call.Revision, next, address, handOver).ConfigureAwait(false)
+            : await relay.SendAsync(call.Shard, call.Revision, next, handOver).ConfigureAwait(false);
         ClientMetrics.HandOvers.Measure(
             1, new("namespace", options.Namespace), new("outcome", reason is null ? "ok" : "failed"));
         if (reason is null)
             return HandlerResult.SuccessWithHandOver;
-        logger.HandOverFailed(call.Shard, address, reason);
+        logger.HandOverFailed(call.Shard, call.NextAddress ?? next.Instance.Value, reason);
         return HandlerResult.Success;
     }
 

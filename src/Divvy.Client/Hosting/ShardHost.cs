@@ -241,6 +241,11 @@ public sealed partial class ShardHost : IAsyncDisposable
         // Divvy's own handlers wrap those of the application, which are guarded already.
         var guarded = handler is IHandlerWrapper ? handler : new GuardedHandler(handler);
         var kept = new HandOverInbox(long.MaxValue);
-        return new(options, guarded, inbox, kept, HandOvers, clock.Time, logger) { Guard = Guard, Loads = standing };
+        var relay = new HandOverRelay(options, servers, clock.Time);
+        return new(options, guarded, inbox, kept, HandOvers, relay, clock.Time, logger)
+        {
+            Guard = Guard,
+            Loads = standing,
+        };
     }
 }

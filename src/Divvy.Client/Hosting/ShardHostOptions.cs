@@ -28,8 +28,8 @@ public sealed class ShardHostOptions
     public Uri? Address { get; set; }
 
     /// <summary>Whether this instance accepts requests. Set it to false for a worker such as a stream consumer: it then
-    /// needs no <see cref="Address"/>, and routers see the owner of its shards without an address. Default:
-    /// true.</summary>
+    /// needs no <see cref="Address"/>, and routers see the owner of its shards without an address. State
+    /// transfers reach it through the servers, up to 64 KiB per shard. Default: true.</summary>
     public bool TakesRequests { get; set; } = true;
 
     /// <summary>The failure domain of this instance. Shards and standbys are spread over zones.</summary>

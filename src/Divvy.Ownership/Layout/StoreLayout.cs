@@ -1,4 +1,5 @@
 using System.Globalization;
+using Divvy.Client.Etcd;
 using Divvy.Core.Identity;
 
 namespace Divvy.Coordination.Layout;
@@ -36,6 +37,16 @@ public sealed class StoreLayout
     /// <summary>End (exclusive) of the range that holds everything: '0' follows '/'.</summary>
     public string RangeEnd => Prefix + "/shards0";
 
+    /// <summary>The ranges that contain all keys, each with its first key. A user of etcd needs access to them.
+    /// </summary>
+    internal IEnumerable<(string Key, EtcdRange Range)> UsedRanges =>
+        new[] { "/divvy-", "/stamps/", StatesRoot, "/values/" }
+            .Select(root => (Prefix + root, EtcdRange.Prefix(Prefix + root)))
+            .Prepend((RangeStart, EtcdRange.Between(RangeStart, RangeEnd)));
+
+    /// <summary>The size of an external etcd after its last compaction; outside the range.</summary>
+    internal string Compaction => Prefix + "/divvy-compaction";
+
     /// <summary>Present from a restore until the generations are raised; no session begins meanwhile (R21). Holds a
     /// number that all generations are to exceed.</summary>
     public string Restored => Prefix + "/shard-distributor/restored";
@@ -65,6 +76,11 @@ public sealed class StoreLayout
 
     /// <summary>Before each session, in hex: the work that it is running; outside the range.</summary>
     internal string RunPrefix(string name) => $"{Prefix}/divvy-runs/{name}/";
+
+    /// <summary>State on its way to an instance without an address, under the revision of the yield; attached to that
+    /// instance's session, and outside the range.</summary>
+    internal string Transfer(string name, ShardId shard, long revision) =>
+        string.Create(CultureInfo.InvariantCulture, $"{Prefix}/divvy-transfers/{name}/{shard}/{revision}");
 
     /// <summary>Before the lease of each survey, in hex: asks all servers for a <see cref="ServerReport"/>.</summary>
     internal string SurveyPrefix => Prefix + "/shard-distributor/surveys/";

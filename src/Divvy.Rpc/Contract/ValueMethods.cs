@@ -19,6 +19,10 @@ public static class ValueMethods
     /// <summary>Characters in the report of a rejected instance.</summary>
     internal const int MaxRejectionLength = 4000;
 
+    /// <summary>Bytes of one state transfer through the servers. Each stays in the store's history until a compaction,
+    /// and a deployment moves every shard.</summary>
+    internal const int MaxTransferBytes = 64 * 1024;
+
     public static readonly RpcMethod<WriteValuesRequest, WriteValuesResponse> Write =
         new("divvy.v1.Values", "WriteValues");
 
@@ -36,4 +40,10 @@ public static class ValueMethods
 
     internal static readonly RpcMethod<SyncCrashesRequest, SyncCrashesResponse> SyncCrashes =
         new("divvy.v1.Values", "SyncCrashes");
+
+    internal static readonly RpcMethod<PutTransferRequest, PutTransferResponse> PutTransfer =
+        new("divvy.v1.Values", "PutTransfer");
+
+    internal static readonly RpcMethod<TakeTransferRequest, TakeTransferResponse> TakeTransfer =
+        new("divvy.v1.Values", "TakeTransfer");
 }

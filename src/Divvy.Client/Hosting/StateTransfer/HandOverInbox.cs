@@ -9,19 +9,19 @@ namespace Divvy.Client.Hosting.StateTransfer;
 internal sealed class HandOverInbox(long maxBytes)
 {
     private readonly Lock gate = new();
-    private readonly Dictionary<ShardId, (Revision Revision, HandOver State)> states = [];
+    private readonly Dictionary<ShardId, (Revision Revision, HandOver? State)> states = [];
     private long bytes;
 
     /// <summary>False: there is no room. A newer state replaces an older one, an older one is dropped in
-    /// silence.</summary>
-    public bool TryKeep(ShardId shard, Revision revision, HandOver state)
+    /// silence. Null records that the yield had no state.</summary>
+    public bool TryKeep(ShardId shard, Revision revision, HandOver? state)
     {
         lock (gate)
         {
             var known = states.TryGetValue(shard, out var held);
             if (known && held.Revision > revision)
                 return true;
-            var after = bytes + state.State.Length - (known ? held.State.State.Length : 0);
+            var after = bytes + SizeOf(state) - SizeOf(held.State);
             if (after > maxBytes)
                 return false;
             states[shard] = (revision, state);
@@ -41,12 +41,19 @@ internal sealed class HandOverInbox(long maxBytes)
         }
     }
 
+    /// <summary>Whether a state, or its absence, was recorded under exactly this revision.</summary>
+    public bool Contains(ShardId shard, Revision revision)
+    {
+        lock (gate)
+            return states.TryGetValue(shard, out var held) && held.Revision == revision;
+    }
+
     public void Discard(ShardId shard)
     {
         lock (gate)
         {
             if (states.Remove(shard, out var held))
-                bytes -= held.State.State.Length;
+                bytes -= SizeOf(held.State);
         }
     }
 
@@ -58,4 +65,6 @@ internal sealed class HandOverInbox(long maxBytes)
             bytes = 0;
         }
     }
+
+    private static int SizeOf(HandOver? state) => state?.State.Length ?? 0;
 }

@@ -13,6 +13,8 @@ tests:
       - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{job="divvy",le="+Inf"}', values: 0+10x41}
       - {series: 'etcd_mvcc_db_total_size_in_bytes{job="divvy"}', values: 70x20 90x20}
       - {series: 'etcd_server_quota_backend_bytes{job="divvy"}', values: 100x41}
+      - {series: 'divvy_etcd_uncompacted_bytes{job="divvy"}', values: 10x20 11x20}
+      - {series: 'divvy_etcd_quota_bytes{job="divvy"}', values: 100x41}
       - {series: 'divvy_controller_leads{job="divvy",namespace="game"}', values: 1x20 0x20}
       - {series: 'divvy_shards_unowned{job="divvy",namespace="game"}', values: 0x20 3x20}
       - {series: 'divvy_shards{job="divvy",namespace="game",phase="yielding"}', values: 0x20 1x20}
@@ -53,6 +55,7 @@ tests:
           - {labels: '{alertname="DivvyMovesDoNotEnd"}', value: 1}
           - {labels: '{alertname="DivvyHandlersFail"}', value: 1}
           - {labels: '{alertname="DivvyStoreNearsQuota"}', value: 1}
+          - {labels: '{alertname="DivvyEtcdIsNotCompacted"}', value: 1}
           - {labels: '{alertname="DivvyWorkIsParked"}', value: 1}
           - {labels: '{alertname="DivvyMessagesAreLate"}', value: 1}
           - {labels: '{alertname="DivvyTimersAreLate"}', value: 1}

@@ -62,6 +62,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has used over 80 % of its quota."
           runbook: "Run `divvy store compact --physical`, delete values or raise the quota of servers, see docs/operate/operations.md#store-errors"
+      # Only servers on an external etcd have these metrics. They read them from etcd once a minute.
+      - alert: DivvyEtcdIsNotCompacted
+        expr: max by (job) (divvy_etcd_uncompacted_bytes / divvy_etcd_quota_bytes) > 0.1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The etcd of {{ $labels.job }} has grown by {{ $value | humanizePercentage }} of its quota without a compaction."
+          runbook: "Start every member of etcd with `--auto-compaction-retention=1h`, see docs/operate/operations.md#compacting-an-external-etcd"
       - alert: DivvyNoController
         expr: max by (job, namespace) (divvy_controller_leads) == 0
         for: 1m

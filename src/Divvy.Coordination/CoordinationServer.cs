@@ -3,6 +3,7 @@ using Divvy.Access.Audit;
 using Divvy.Access.Roles;
 using Divvy.Client.Etcd;
 using Divvy.Coordination.Admin;
+using Divvy.Coordination.Doctor;
 using Divvy.Coordination.History;
 using Divvy.Coordination.Layout;
 using Divvy.Coordination.Mirror;
@@ -116,6 +117,8 @@ public sealed class CoordinationServer : IAsyncDisposable
             loops.Start("history exchange", recorder.ShareAsync);
             loops.Start("surveys", new DoctorAdmin(AdminServices).RespondAsync);
         }
+        if (AdminServices.Compaction.IsEnabled)
+            loops.Start("compaction monitor", AdminServices.Compaction.RunAsync);
         if (options.Warnings is not null)
             loops.Start("warnings", PublishWarningsAsync);
         if (options.Zone.Length > 0)
@@ -199,6 +202,7 @@ public sealed class CoordinationServer : IAsyncDisposable
         Listed = ownership.Listed,
         Reports = new ReportExchange(store, layout, Mirror, reports, options.ServerId, time),
         History = recorder.History,
+        Compaction = new CompactionMonitor(store, layout, options, time),
         Sessions = ownership.Sessions,
         Routers = ownership.Routers,
         Controllers = ownership.Controllers,

@@ -43,6 +43,10 @@ internal static class ServerGauges
             OfOwnMember(server, member => member.Bytes));
         metrics.Gauge("divvy.store.value_limit_bytes", "Size above which this server rejects values.", () =>
             OfOwnMember(server, member => member.ValueLimitBytes));
+        metrics.Gauge("divvy.etcd.uncompacted_bytes", "Growth of an external etcd since its last compaction.", () =>
+            server.Compaction.Latest is { } etcd ? [CoordinationMetrics.Measure(etcd.UncompactedBytes)] : []);
+        metrics.Gauge("divvy.etcd.quota_bytes", "Size above which an external etcd rejects writes.", () =>
+            server.Compaction.Latest is { } etcd ? [CoordinationMetrics.Measure(etcd.QuotaBytes)] : []);
     }
 
     /// <summary>A store that only serves etcd's clients has no values.</summary>

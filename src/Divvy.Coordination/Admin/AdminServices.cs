@@ -2,6 +2,7 @@ using Divvy.Access.Audit;
 using Divvy.Client.Etcd;
 using Divvy.Coordination.Containment;
 using Divvy.Coordination.Control;
+using Divvy.Coordination.Doctor;
 using Divvy.Coordination.Health;
 using Divvy.Coordination.History;
 using Divvy.Coordination.Layout;
@@ -38,6 +39,8 @@ internal sealed record AdminServices
     public required ReportExchange Reports { get; init; }
 
     public required ClusterHistory History { get; init; }
+
+    public required CompactionMonitor Compaction { get; init; }
 
     public required SessionHub Sessions { get; init; }
 

@@ -67,6 +67,7 @@ internal sealed class DoctorAdmin(AdminServices services)
     {
         var own = Report();
         var ofEtcd = own.Member is null ? ReadEtcdAsync() : null;
+        var ofHistory = services.Compaction.IsEnabled ? services.Compaction.MeasureAsync(default) : null;
         var facts = new DoctorFacts(await new SafetyAdmin(services).ProbeAsync(default).ConfigureAwait(false));
         var candidates = facts.Store.Servers;
         var ids = facts.Store.Members.Select(member => $"{member.Id:x}").ToList();
@@ -80,6 +81,8 @@ internal sealed class DoctorAdmin(AdminServices services)
             missing.Add(("other servers", unlisted));
         }
         facts = facts with { Servers = servers, MissingServers = missing };
+        if (ofHistory is not null)
+            facts = facts with { IsOnEtcd = true, EtcdHistory = await ofHistory.ConfigureAwait(false) };
         if (ofEtcd is not null)
             return WithEtcd(facts, ids, await ofEtcd.ConfigureAwait(false));
         var members = MembersOf(servers).ToList();

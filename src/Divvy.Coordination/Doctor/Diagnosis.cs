@@ -20,6 +20,9 @@ internal static class Diagnosis
     private const int MaxStalledPercent = 5;
     private const int MaxUsedPercent = 80;
 
+    /// <summary>Of etcd's quota. The alert DivvyEtcdIsNotCompacted has the same threshold.</summary>
+    private const int MaxUncompactedPercent = 10;
+
     /// <summary>Below this, one shard more is over a quarter of an instance's load.</summary>
     private const int MinShardsPerInstance = 4;
 
@@ -37,6 +40,7 @@ internal static class Diagnosis
         ("versions", Versions, "All servers run the same version, and no older peer is connected."),
         ("disks", Disks, "Every member syncs its log quickly."),
         ("quota", Quota, $"Every member uses less than {MaxUsedPercent}% of its limits."),
+        ("compaction", Compaction, "The store is embedded, or has grown little since its last compaction."),
         ("clocks", Clocks, $"No server's clock was found to differ by more than {MaxSkewMs / 1000} s."),
         ("shards", Shards, "No namespace has too few shards for its instances."),
         ("entities", Entities, "No work of entities is parked, late or failing, and no namespace is paused."),
@@ -232,6 +236,32 @@ internal static class Diagnosis
 
         // etcd has no quota if it is negative.
         static bool IsNear(long bytes, long limit) => limit > 0 && bytes * 100.0 >= limit * (double)MaxUsedPercent;
+    }
+
+    private static IEnumerable<CheckResult> Compaction(DoctorFacts facts)
+    {
+        const string Advice = "Start every member of etcd with --auto-compaction-retention=1h:"
+            + " docs/operate/operations.md#compacting-an-external-etcd.";
+        if (!facts.IsOnEtcd)
+            yield break;
+        if (facts.EtcdHistory is not { } etcd)
+        {
+            yield return new(CheckResult.Skipped, "etcd", "It does not respond, or its /metrics cannot be read.");
+        }
+        else if (etcd.QuotaBytes > 0 && etcd.UncompactedBytes * 100 > etcd.QuotaBytes * MaxUncompactedPercent)
+        {
+            var growth = etcd.CompactRevision == 0
+                ? $"It has never been compacted, and holds {Size(etcd.UsedBytes)}"
+                : $"It has grown by {Size(etcd.UncompactedBytes)} since its last compaction";
+            yield return Problem(
+                "etcd", $"{growth}. At its quota of {Size(etcd.QuotaBytes)}, all writes fail.", Advice);
+        }
+        else if (etcd.CompactRevision == 0)
+        {
+            const string Message = "It has not been compacted yet. Divvy does not compact it, so it fills up unless it"
+                + " runs with --auto-compaction-retention.";
+            yield return new(CheckResult.Note, "etcd", Message);
+        }
     }
 
     /// <summary>Compares with the median clock, so that a wrong clock is named even if it is the asking server's.

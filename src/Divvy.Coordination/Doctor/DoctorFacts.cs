@@ -17,6 +17,12 @@ internal sealed record DoctorFacts(StoreFacts Store)
     /// <summary>The members that are not in <see cref="Members"/>, and why.</summary>
     public IReadOnlyList<(string Name, string Reason)> MissingMembers { get; init; } = [];
 
+    /// <summary>Whether the store is an external etcd whose <see cref="EtcdHistory"/> was asked for.</summary>
+    public bool IsOnEtcd { get; init; }
+
+    /// <summary>Null: it could not be measured.</summary>
+    public EtcdHistory? EtcdHistory { get; init; }
+
     public IReadOnlyList<(NamespaceFacts Facts, NamespaceConfig Config)> Namespaces { get; init; } = [];
 
     /// <summary>For the same namespaces.</summary>

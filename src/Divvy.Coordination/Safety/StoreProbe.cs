@@ -1,5 +1,6 @@
 using Divvy.Client.Etcd;
 using Divvy.Coordination.Layout;
+using Divvy.Rpc;
 
 namespace Divvy.Coordination.Safety;
 
@@ -19,7 +20,7 @@ internal sealed class StoreProbe(IEtcdClient store, CoordinationOptions options,
         var zones = new ServerZones(store, options, time);
         var otherZones = TryAsync(zones.ReadOthersAsync, cancellationToken);
         var statuses = await Task.WhenAll(store.Endpoints.Select(
-            endpoint => TryAsync(cancel => store.StatusAsync(endpoint, cancel), cancellationToken)))
+            endpoint => TryAsync(cancel => ReadAlarmsAsync(endpoint, cancel), cancellationToken)))
             .ConfigureAwait(false);
         var members = (await listing.ConfigureAwait(false)).Answer ?? [];
         var absent = options.ReachedMembers?.Invoke() is { } reached
@@ -34,9 +35,22 @@ internal sealed class StoreProbe(IEtcdClient store, CoordinationOptions options,
             Zones = [zones.Own, .. (await otherZones.ConfigureAwait(false)).Answer ?? []],
             Absent = [.. absent],
             DiskProblems = disks is null ? [] : (await disks.ConfigureAwait(false)).Answer ?? [],
-            Alarms = [.. statuses.SelectMany(status => status.Answer?.Errors ?? []).Distinct()],
+            Alarms = [.. statuses.SelectMany(status => status.Answer ?? []).Distinct()],
             Warnings = [.. warnings.Own, .. (await ofOthers.ConfigureAwait(false)).Answer ?? []],
         };
+    }
+
+    private async Task<IReadOnlyList<string>> ReadAlarmsAsync(string endpoint, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return (await store.StatusAsync(endpoint, cancellationToken).ConfigureAwait(false)).Errors;
+        }
+        catch (EtcdException denied) when (denied.Code == RpcStatusCode.PermissionDenied)
+        {
+            // etcd 3.6.0 to 3.6.11 shows its status only to root. The member has responded, so it is not absent.
+            return [];
+        }
     }
 
     private async Task<(T? Answer, string? Failure)> TryAsync<T>(

@@ -135,6 +135,22 @@ public sealed class DiagnosisTests
         lines.ShouldAllBe(line => EtcdMetrics.Parse(page.Replace(line, "")) == null);
     }
 
+    [Theory]
+    [InlineData(0, 100, 0, 1000, "note")]
+    [InlineData(0, 101, 0, 1000, "problem")]
+    [InlineData(0, 101, 0, -1, "note")]
+    [InlineData(7, 600, 500, 1000, "ok")]
+    [InlineData(7, 601, 500, 1000, "problem")]
+    public void Compaction_OfEtcd_IsDueAtATenthOfItsQuota(long revision, long used, long baseline, long quota, string expected) =>
+        Check(Empty with { IsOnEtcd = true, EtcdHistory = new(revision, used, quota) { BaselineBytes = baseline } }, "compaction").ShouldBe(expected);
+
+    [Fact]
+    public void Compaction_WithoutAMeasurement_IsSkippedOnlyOnEtcd()
+    {
+        Check(Empty, "compaction").ShouldBe("ok");
+        Check(Empty with { IsOnEtcd = true }, "compaction").ShouldBe("skipped");
+    }
+
     private static ServerSample Server(string id, long least, long most) => new(new(id, "1", default, []), least, most);
 
     private static string Check(DoctorFacts facts, string check) =>

@@ -48,7 +48,7 @@ public sealed class DoctorCommandTests
 
         await cluster.StopAsync(1);
         await cluster.ExpectAsync(found => found[0].ShouldStartWith("problem store store: It does not respond"));
-        cluster.Last.Results.Where(result => result.Status == "ok").Select(result => result.Check).Except(["voters", "shards"]).ShouldBeEmpty();
+        cluster.Last.Results.Where(result => result.Status == "ok").Select(result => result.Check).Except(["voters", "compaction", "shards"]).ShouldBeEmpty();
     }
 
     [Fact]

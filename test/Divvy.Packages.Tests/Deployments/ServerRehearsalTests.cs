@@ -26,8 +26,8 @@ public sealed class ServerRehearsalTests
         var admin = $"http://{rehearsal.Address(servers.Hosts[0], servers.Port("http"))}";
         (await stage.Http.GetAsync($"{admin}/api/v1/namespaces")).StatusCode.ShouldBe(HttpStatusCode.Unauthorized);
         var exported = (await stage.Http.GetStringAsync($"{admin}/metrics")).Split('\n').Select(line => line.Split('{', ' ')[0]);
-        // This application has no entities. WorkCommandTests checks their metrics.
-        Regex.Matches(Page.Text("deploy/prometheus/alerts.yml"), @"\b(divvy|etcd)_(?!entity_|values_|database_)\w+").Select(name => name.Value)
+        // This application has no entities and no external etcd. WorkCommandTests and EtcdCompactionTests check their metrics.
+        Regex.Matches(Page.Text("deploy/prometheus/alerts.yml"), @"\b(divvy|etcd)_(?!entity_|values_|database_|etcd_)\w+").Select(name => name.Value)
             .Except(exported).ShouldBeEmpty();
     }
 

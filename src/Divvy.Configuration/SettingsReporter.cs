@@ -46,6 +46,13 @@ internal sealed partial class SettingsReporter
 
     public IConfiguration? Configuration { get; }
 
+    /// <summary>Warns of options that other options leave without effect.</summary>
+    public static void Warn(ILogger logger, IEnumerable<IgnoredSetting> ignored)
+    {
+        foreach (var (setting, reason) in ignored)
+            LogIgnored(logger, LogLevel.Warning, setting, reason);
+    }
+
     [LoggerMessage("{Setting} is ignored: {Reason}")]
     public static partial void LogIgnored(ILogger logger, LogLevel level, string setting, string reason);
 }

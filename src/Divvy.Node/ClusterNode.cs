@@ -69,6 +69,7 @@ internal sealed class ClusterNode : INodeRuntime
             if (world.OpenPort is { } open)
                 world.Logger.OpenPort(open);
             settings.WarnIfUnreachable(port, world.Logger);
+            settings.WarnOfIgnored(world.Logger);
         }
         catch (Exception failure)
         {

@@ -1,3 +1,4 @@
+using Divvy.Configuration;
 using Divvy.Coordination.Layout;
 using Divvy.Core.Keys;
 using Divvy.Node.Clustering;
@@ -120,6 +121,9 @@ internal sealed class NodeSettings
             logger.NameIsLoopback(address.Host, port.Address, "Divvy:Node:Listen");
     }
 
+    /// <summary>Warns of valid options that others leave without effect.</summary>
+    public void WarnOfIgnored(ILogger logger) => SettingsReporter.Warn(logger, FindIgnored());
+
     public NodeConfig ToConfig(int takenPort, LocalSlot? slot = null)
     {
         var url = address is null || picksPort ? new Uri($"http://{address?.Host ?? Loopback}:{takenPort}") : address;
@@ -179,6 +183,31 @@ internal sealed class NodeSettings
             return null;
         Require(ListenAddress.TryParse(said, out var read, out var error) && read.Port > 0, setting, error);
         return read.Port > 0 ? read : null;
+    }
+
+    private IEnumerable<IgnoredSetting> FindIgnored()
+    {
+        var defaults = new ShardNodeOptions();
+        if (address is not null && options.Port != defaults.Port && options.Port != address.Port)
+            yield return new("Node:Port", $"Address or Listen has the port {address.Port}.");
+        if (options.Memberless)
+        {
+            const string NoMember = "a memberless node has no member of the store, and opens no Admin port.";
+            if (Admin is not null)
+                yield return new("Node:Admin", NoMember);
+            if (address is not null && Said(options.DataDirectory) is not null)
+                yield return new("Node:DataDirectory", NoMember);
+            if (options.MaxMembers != defaults.MaxMembers)
+                yield return new("Node:MaxMembers", NoMember);
+        }
+        else if (Admin is null && !ServesConsole)
+        {
+            const string NoAdmin = "it applies to the Admin port, which is off. Set Node:Admin.";
+            if (options.AdminTls is not null)
+                yield return new("Node:AdminTls", NoAdmin);
+            if ((Said(options.Access.UsersFile) ?? Said(options.Access.Anonymous)) is not null)
+                yield return new("Node:Access", NoAdmin);
+        }
     }
 
     private void CheckBootstrap()

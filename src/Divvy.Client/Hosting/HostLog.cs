@@ -89,6 +89,12 @@ internal static partial class HostLog
             + " pause for this long in normal operation, raise the namespace's session TTL")]
     public static partial void RenewedTooLate(this ILogger logger, string instance, int count);
 
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "MoveGracePeriod ({Grace}) exceeds MaxQueueTime ({Queue}), so requests that wait for a slow move"
+            + " time out. Raise MaxQueueTime")]
+    public static partial void GraceOutlastsQueue(this ILogger logger, TimeSpan grace, TimeSpan queue);
+
     [LoggerMessage(Level = LogLevel.Warning, Message = "{Instance} is registering without warm-up: {Reason}")]
     public static partial void StartsCold(this ILogger logger, Exception failure, string instance, string reason);
 

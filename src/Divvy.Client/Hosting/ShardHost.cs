@@ -66,6 +66,7 @@ public sealed partial class ShardHost : IAsyncDisposable
         this.options = options;
         this.servers = servers;
         this.logger = logger?.Escaped() ?? NullLogger<ShardHost>.Instance;
+        ShardHostOptionsValidator.Warn(options, this.logger);
         Proxies = new ProxyLog(this.logger);
         this.dice = dice ?? Random.Shared;
         Ended = stopping.Token;

@@ -1,5 +1,7 @@
 using Divvy.Client.Servers;
 using Divvy.Configuration;
+using Divvy.Rpc;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
 namespace Divvy.Client.Hosting;
@@ -10,6 +12,9 @@ public sealed class ShardHostOptionsValidator : IValidateOptions<ShardHostOption
 {
     private const int MaxLabels = 64;
     private const int MostRepeatedBytes = 1024 * 1024 * 1024;
+
+    private static readonly IgnoredSetting unusedAddress = new(
+        nameof(ShardHostOptions.Address), "with TakesRequests=false, the instance publishes no address.");
 
     public ValidateOptionsResult Validate(string? name, ShardHostOptions options) =>
         ValidationResults.Of(Errors(options));
@@ -45,6 +50,62 @@ public sealed class ShardHostOptionsValidator : IValidateOptions<ShardHostOption
         errors.Positive(options.MaxPendingMessages);
         CheckTimes(options, errors);
         return errors;
+    }
+
+    /// <summary>Warns of valid options that others contradict or leave without effect. Released programs may set them,
+    /// so they are no errors.</summary>
+    internal static void Warn(ShardHostOptions options, ILogger logger)
+    {
+        SettingsReporter.Warn(logger, FindIgnored(options));
+        if (options is { TakesRequests: true, QueueLimit: > 0 } && options.MoveGracePeriod > options.MaxQueueTime)
+            logger.GraceOutlastsQueue(options.MoveGracePeriod, options.MaxQueueTime);
+    }
+
+    /// <summary>The same for what only the application knows.</summary>
+    /// <param name="options">The options.</param>
+    /// <param name="address">The address in the configuration, which is not bound to the options.</param>
+    /// <param name="shutdownTimeout">An application that lowers only this has chosen a short stop.</param>
+    internal static IEnumerable<IgnoredSetting> FindIgnoredByApplication(
+        ShardHostOptions options, string? address, TimeSpan? shutdownTimeout)
+    {
+        if (options is { TakesRequests: false, Address: null } && !string.IsNullOrWhiteSpace(address))
+            yield return unusedAddress;
+        var isCutShort = shutdownTimeout != Timeout.InfiniteTimeSpan && options.DrainTimeout > shutdownTimeout;
+        if (isCutShort && options.DrainTimeout != new ShardHostOptions().DrainTimeout)
+        {
+            yield return new(
+                nameof(options.DrainTimeout),
+                $"the application stops after {shutdownTimeout}. Raise HostOptions.ShutdownTimeout to at least"
+                    + $" {options.DrainTimeout}.");
+        }
+    }
+
+    private static IEnumerable<IgnoredSetting> FindIgnored(ShardHostOptions options)
+    {
+        var defaults = new ShardHostOptions();
+        foreach (var ignored in ServerList.FindIgnored(options.Servers, options.Credentials))
+            yield return ignored;
+        if (options is { TakesRequests: false, Address: not null })
+            yield return unusedAddress;
+        if (options is { TakesRequests: false, MaxHandOverBytes: > ValueMethods.MaxTransferBytes }
+            && options.MaxHandOverBytes != defaults.MaxHandOverBytes)
+        {
+            yield return new(
+                nameof(options.MaxHandOverBytes),
+                $"with TakesRequests=false, a state transfer has at most {ValueMethods.MaxTransferBytes} bytes.");
+        }
+
+        if (options.WarmUp is not null && options.WarmUpTimeout == TimeSpan.Zero)
+            yield return new(nameof(options.WarmUp), "WarmUpTimeout=0 disables warm-up.");
+        if (options.QueueLimit == 0 && options.TotalQueueLimit > 0
+            && options.TotalQueueLimit != defaults.TotalQueueLimit)
+            yield return new(nameof(options.TotalQueueLimit), "QueueLimit=0 disables queuing.");
+        const string NoTransfer = "MaxHandOverBytes=0 disables state transfer.";
+        if (options.MaxHandOverBytes == 0 && options.HandOverTimeout != defaults.HandOverTimeout)
+            yield return new(nameof(options.HandOverTimeout), NoTransfer);
+        if (options is { MaxHandOverBytes: 0, MaxHandOverBytesHeld: > 0 }
+            && options.MaxHandOverBytesHeld != defaults.MaxHandOverBytesHeld)
+            yield return new(nameof(options.MaxHandOverBytesHeld), NoTransfer);
     }
 
     private static void CheckTimes(ShardHostOptions options, OptionErrors errors)

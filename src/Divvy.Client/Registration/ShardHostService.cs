@@ -2,6 +2,7 @@ using Divvy.Client.AspNetCore.Admission;
 using Divvy.Client.Hosting;
 using Divvy.Client.Hosting.WarmUp;
 using Divvy.Client.Routing;
+using Divvy.Configuration;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Routing;
@@ -9,6 +10,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 
 namespace Divvy.Client.Registration;
 
@@ -72,6 +74,9 @@ internal sealed class ShardHostService(IServiceProvider services) : IHostedLifec
     private Task PrepareAsync(ShardHost host, CancellationToken cancellationToken)
     {
         var options = host.Options;
+        var address = services.GetService<IConfiguration>()?[AddressChoice.Setting];
+        var shutdown = services.GetService<IOptions<HostOptions>>()?.Value.ShutdownTimeout;
+        SettingsReporter.Warn(logger, ShardHostOptionsValidator.FindIgnoredByApplication(options, address, shutdown));
         services.GetKeyedService<ShardRouter>(host.Namespace)?.LocalInstance = host.InstanceId;
         if (options.ShapeRejection is not null)
             services.GetKeyedService<HostRouting>(host.Namespace)?.Router.ExplainNoOwner = host.ExplainNoOwner;

@@ -1,3 +1,4 @@
+using Divvy.Configuration;
 using Divvy.Rpc.Client;
 
 namespace Divvy.Client.Servers;
@@ -18,5 +19,15 @@ internal static class ServerList
         }
         if (!any)
             yield return "Servers: name at least one Divvy server, such as http://127.0.0.1:2379.";
+    }
+
+    public static IEnumerable<IgnoredSetting> FindIgnored(IList<Uri> servers, ServerCredentials? credentials)
+    {
+        var isPlain = servers.Count > 0 && servers.All(server => server is { IsAbsoluteUri: true, Scheme: "http" });
+        const string Reason = "no address in Servers begins with https://, so the connections have no TLS.";
+        if (isPlain && !string.IsNullOrWhiteSpace(credentials?.AuthorityPath))
+            yield return new("Credentials:AuthorityPath", Reason);
+        if (isPlain && !string.IsNullOrWhiteSpace(credentials?.CertificatePath))
+            yield return new("Credentials:CertificatePath", Reason);
     }
 }

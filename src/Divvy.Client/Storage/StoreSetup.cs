@@ -2,6 +2,7 @@ using Divvy.Client.Hosting;
 using Divvy.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
 namespace Divvy.Client.Storage;
@@ -19,6 +20,8 @@ internal sealed record StoreSetup(ShardStoreOptions Options, IStateEngine? Engin
         var options = provider.GetRequiredService<HostedNamespaces>().OptionsOf<ShardStoreOptions>(provider, space);
         if (options.Errors().ToList() is { Count: > 0 } errors)
             throw new OptionsValidationException(nameof(ShardStoreOptions), typeof(ShardStoreOptions), errors);
+        if (provider.GetService<ILogger<ShardStore>>()?.Escaped() is { } logger)
+            SettingsReporter.Warn(logger, options.FindIgnored());
         options.ReadAgain = () => provider.GetRequiredService<IOptionsFactory<ShardStoreOptions>>().Create(space);
         var engine = DesignTime.IsActive ? null : CreateEngine(provider, options);
         var environment = provider.GetService<IHostEnvironment>();

@@ -36,10 +36,12 @@ public static class ShardRouterServiceCollectionExtensions
         services.AddKeyedSingleton(space, (provider, _) =>
         {
             var options = provider.GetRequiredService<IOptionsMonitor<ShardRouterOptions>>().Get(space);
+            var logger = provider.GetRequiredService<ILogger<ShardRouter>>().Escaped();
+            SettingsReporter.Warn(logger, ServerList.FindIgnored(options.Servers, options.Credentials));
             return new ShardRouter(
                 options,
                 provider.GetRequiredService<ServerChannelCache>().Get(options.Servers, options.Credentials),
-                logger: provider.GetRequiredService<ILogger<ShardRouter>>().Escaped())
+                logger: logger)
             {
                 Probe = provider.GetService<TestEnvironment>()?.Probe ?? PortProbe.ConnectAsync,
                 Proxies = ProxyLog.For<ShardRouter>(provider),

@@ -1,6 +1,7 @@
 using Divvy.Client.Calls;
 using Divvy.Client.Calls.Json;
 using Divvy.Client.Shapes;
+using Divvy.Configuration;
 using Divvy.Core.Keys;
 using Divvy.Records.Shapes;
 using Divvy.Rpc;
@@ -140,6 +141,17 @@ public sealed class ShardStoreOptions
 
     internal long ShareOf(HashRange range) =>
         Math.Max(ValueMethods.MaxBytes, (long)((range.Width * (ulong)MaxBytes) >> 64));
+
+    internal IEnumerable<IgnoredSetting> FindIgnored()
+    {
+        var defaults = new ShardStoreOptions();
+        if (Loading == ValueLoading.Resident && CacheBytes != defaults.CacheBytes)
+            yield return new("Store:CacheBytes", "resident values have no cache. Set Store:Loading to OnDemand.");
+        if (Engine is null && !HasConnectionString && Schema != defaults.Schema)
+            yield return new("Store:Schema", "the servers keep the values. Set Store:ConnectionString.");
+        if (!string.IsNullOrWhiteSpace(ConnectionString) && !string.IsNullOrWhiteSpace(ConnectionStringFile))
+            yield return new("Store:ConnectionString", "Store:ConnectionStringFile overrides it.");
+    }
 
     internal IEnumerable<string> Errors()
     {

@@ -57,6 +57,9 @@ internal static partial class ServerLog
     [LoggerMessage(LogLevel.Error, "Failed to reload the certificates; keeping the previous ones: {Cause}")]
     public static partial void CertificatesStay(this ILogger logger, string cause);
 
+    [LoggerMessage(LogLevel.Warning, "Some features will fail, because {Cause}")]
+    public static partial void LacksPermission(this ILogger logger, string cause);
+
     [LoggerMessage(Level = LogLevel.Information, Message = "Stopping")]
     public static partial void Stopping(this ILogger logger);
 }

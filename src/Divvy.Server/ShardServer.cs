@@ -66,13 +66,7 @@ public sealed class ShardServer : IAsyncDisposable
     {
         (this.settings, this.application, this.own) = (settings, application, own);
         client = own is null
-            ? new EtcdClient(
-                new EtcdClientOptions
-                {
-                    Endpoints = settings.Etcd!.Servers,
-                    Http = { Credentials = settings.EtcdCredentials },
-                },
-                logger: loggers.CreateLogger<EtcdClient>().Escaped())
+            ? ExternalEtcd.Connect(settings, loggers.CreateLogger<EtcdClient>().Escaped())
             : EtcdClient.InProcess(own.Channel, logger: loggers.CreateLogger<EtcdClient>().Escaped());
         var quota = own is null ? null : new ValueQuota(own.Store, client, own.ValueLimit);
         var options = ServerConsole.Inform(Options(settings), own?.Store) with
@@ -139,17 +133,20 @@ public sealed class ShardServer : IAsyncDisposable
 
     /// <summary>Opens the store, binds the ports, starts the background loops and creates the namespace if it is
     /// missing. The last step waits for as long as the store is unavailable.</summary>
-    /// <exception cref="ShardServerException">A port is in use, a setting is invalid, or the store cannot be opened.
-    /// </exception>
+    /// <exception cref="ShardServerException">A port is in use, a setting is invalid, the store cannot be opened, or
+    /// etcd rejects the user.</exception>
     public static async Task<ShardServer> StartAsync(
         ShardServerOptions settings, ILoggerFactory loggers, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(settings);
+        ShardServerOptionsValidator.Check(settings, loggers.CreateLogger<ShardServer>().Escaped());
         var host = await OpenAsync(settings, loggers, cancellationToken);
         try
         {
             await host.coordination.StartAsync(cancellationToken);
             await host.WaitForStoreAsync(cancellationToken);
+            if (settings.Etcd is not null)
+                await ExternalEtcd.CheckAccessAsync(host.client, settings, host.logger, cancellationToken);
             if (settings.Namespace is { } name)
             {
                 await NamespaceDrift.EnsureAsync(

@@ -32,6 +32,17 @@ public sealed class ShardServerOptions
     /// are trusted, and no client certificate is sent.</summary>
     public ServerCredentials? EtcdCredentials { get; set; }
 
+    /// <summary>The user to log in as at <see cref="Etcd"/>. It needs <see cref="EtcdPassword"/> or
+    /// <see cref="EtcdPasswordFile"/>. Default: none.</summary>
+    public string? EtcdUser { get; set; }
+
+    /// <summary>The password of <see cref="EtcdUser"/>.</summary>
+    public string? EtcdPassword { get; set; }
+
+    /// <summary>The path of a file that contains the password of <see cref="EtcdUser"/>. It is read at every login, so
+    /// a rotated password needs no restart.</summary>
+    public string? EtcdPasswordFile { get; set; }
+
     /// <summary>Options for the embedded store, if it is used.</summary>
     public ServerStoreOptions Store { get; set; } = new();
 

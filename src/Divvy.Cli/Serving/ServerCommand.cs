@@ -26,8 +26,7 @@ internal sealed class ServerCommand
     private readonly Option<IReadOnlyList<ListenAddress>?> alsoListen = TypedOption.Of<IReadOnlyList<ListenAddress>>(
         "--also-listen", "ADDR[,ADDR]", "More addresses that serve the same as --listen.", ListenAddress.TryParseAll);
     private readonly Option<bool> noHttp = TypedOption.Flag("--no-http", "Do not open the port of --http.");
-    private readonly Option<ServerList?> etcd = TypedOption.Etcd(
-        "--etcd", "Keep the state in this etcd instead of the embedded store.");
+    private readonly ExternalEtcdFlags etcd = new();
     private readonly Option<string?> name = new("--namespace", "-n")
     {
         Description = "Create this namespace if it is missing.",
@@ -50,11 +49,6 @@ internal sealed class ServerCommand
     };
     private readonly TlsFlags httpTls = TlsFlags.OfHttp("--http");
     private readonly AccessFlags access = new();
-    private readonly Option<string?> etcdAuthority = TypedOption.Text(
-        "--etcd-cacert", "FILE", "Trust these CAs (PEM) for --etcd.");
-    private readonly Option<string?> etcdCertificate = TypedOption.Text(
-        "--etcd-cert", "FILE", "The client certificate (PEM) for --etcd.");
-    private readonly Option<string?> etcdKey = TypedOption.Text("--etcd-key", "FILE", "Its private key (PEM).");
     private readonly NamespaceOptions settings = new();
     private readonly Option<string> prefix = TypedOption.Text(
         "--prefix", "", "PREFIX", "The prefix of every key in the store, to share an etcd. Starts with '/'.");
@@ -86,8 +80,7 @@ internal sealed class ServerCommand
             "Run a server on the embedded store, or on etcd with --etcd. Also accepts etcd's flags and ETCD_*.")
         {
             server.listen, server.alsoListen, server.http, server.noHttp, server.certificate, server.key,
-            server.authority, server.namesUsers, server.httpTls.All, server.access.All, server.etcd,
-            server.etcdAuthority, server.etcdCertificate, server.etcdKey,
+            server.authority, server.namesUsers, server.httpTls.All, server.access.All, server.etcd.All,
             server.store.All, server.api.All, server.grpc.All, server.name, server.settings.ForServer,
             server.sessionTtl, server.controllerTtl, server.prefix, server.id, server.zone, server.logLevel,
             server.supervised,
@@ -101,7 +94,7 @@ internal sealed class ServerCommand
                 result.AddError($"{orphan.Name} describes a namespace: name it with --namespace.");
         });
         command.SetAction((parsed, cancellationToken) => run(
-            server.Read(parsed, console.Variable),
+            server.etcd.ReadInto(server.Read(parsed, console.Variable), parsed, console.Variable),
             parsed.GetValue(server.logLevel),
             parsed.GetValue(server.supervised),
             cancellationToken));
@@ -110,7 +103,7 @@ internal sealed class ServerCommand
 
     private void CheckStore(CommandResult result)
     {
-        if (StoreOptions.Given(result, etcd))
+        if (StoreOptions.Given(result, etcd.Endpoints))
         {
             foreach (var option in store.All.Concat(api.All).Where(option => StoreOptions.Given(result, option)))
                 result.AddError($"{option.Name} applies to the embedded store; with --etcd there is none.");
@@ -133,7 +126,6 @@ internal sealed class ServerCommand
         Http = parsed.GetValue(http),
         HasHttp = !parsed.GetValue(noHttp),
         Connections = grpc.Read(parsed),
-        Etcd = parsed.GetValue(etcd),
         Store = api.ReadInto(store.Read(parsed, variable), parsed),
         Tls = parsed.GetValue(certificate) is { } file
             ? new ServerTlsOptions
@@ -146,12 +138,6 @@ internal sealed class ServerCommand
             : null,
         HttpTls = httpTls.Read(parsed),
         Access = access.Read(parsed, variable),
-        EtcdCredentials = new()
-        {
-            AuthorityPath = parsed.GetValue(etcdAuthority),
-            CertificatePath = parsed.GetValue(etcdCertificate),
-            KeyPath = parsed.GetValue(etcdKey),
-        },
         Namespace = parsed.GetValue(name),
         NamespaceConfig = settings.Config(parsed),
         Prefix = parsed.GetValue(prefix) ?? "",

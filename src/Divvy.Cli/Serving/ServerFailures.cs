@@ -1,3 +1,4 @@
+using Divvy.Commands.Admin;
 using Divvy.Commands.Output;
 using Divvy.Server;
 
@@ -13,6 +14,9 @@ internal static class ServerFailures
         [nameof(ShardServerOptions.Http)] = "--http",
         [nameof(ShardServerOptions.Access)] = "--users, --anonymous",
         [nameof(ShardServerOptions.Namespace)] = "--namespace",
+        [nameof(ShardServerOptions.EtcdUser)] = "--etcd-user",
+        [nameof(ShardServerOptions.EtcdPassword)] = EtcdLogin.PasswordVariable,
+        [nameof(ShardServerOptions.EtcdPasswordFile)] = "--etcd-password-file",
         [nameof(ServerStoreOptions.DataDirectory)] = "--data-dir",
         [nameof(ServerStoreOptions.Peers)] = "--peers",
         [nameof(ServerStoreOptions.Join)] = "--join",

@@ -5,6 +5,7 @@ using Divvy.Commands.Output;
 using Divvy.Commands.Parsing;
 using Divvy.Rpc;
 using Divvy.Rpc.Client;
+using Divvy.Rpc.Tls;
 using Divvy.Server.Addresses;
 
 namespace Divvy.Cli.StoreAdmin;
@@ -17,7 +18,10 @@ internal sealed class EndpointOptions
 
     private readonly Option<ServerList?> endpoints = TypedOption.Etcd(
         "--endpoints", "The client addresses of the members. Default: 127.0.0.1:2379.");
-    private readonly Option<string?> user = TypedOption.Text("--user", "NAME:PASSWORD", "Log in as this user.");
+    private readonly Option<string?> user = TypedOption.Text(
+        "--user", "NAME[:PASSWORD]",
+        $"Log in as this user. The password can be in {EtcdLogin.PasswordVariable}, or in the file that"
+            + $" {EtcdLogin.PasswordFileVariable} names.");
     private readonly CredentialOptions credentials = new();
 
     public IEnumerable<Option> All => [endpoints, user, .. credentials.All];
@@ -27,7 +31,7 @@ internal sealed class EndpointOptions
     {
         var login = parsed.GetValue(user);
         if (login is not null && !login.Contains(':', StringComparison.Ordinal))
-            throw new CommandException(ExitCode.Usage, "--user needs NAME:PASSWORD; there is no prompt.");
+            login += $":{ReadPassword(new EtcdLogin(console.Variable))}";
         var members = parsed.GetValue(endpoints)?.Servers ?? [standard];
         var shown = credentials.Read(parsed, console, members);
         var http = new HttpChannelOptions { Credentials = shown with { Token = null, TokenFile = null } };
@@ -37,5 +41,23 @@ internal sealed class EndpointOptions
                 ? RpcMetadata.Empty.With(AccessControl.TokenHeader, token)
                 : RpcMetadata.Empty,
         };
+    }
+
+    private static string ReadPassword(EtcdLogin environment)
+    {
+        if (environment.PasswordFile is not { } path)
+        {
+            return environment.Password ?? throw new CommandException(
+                ExitCode.Usage, $"--user needs NAME:PASSWORD or {EtcdLogin.PasswordVariable}; there is no prompt.");
+        }
+
+        try
+        {
+            return SmallFile.ReadText(path).TrimEnd('\r', '\n');
+        }
+        catch (InvalidOperationException failure)
+        {
+            throw new CommandException(ExitCode.NotFound, failure.Message, failure);
+        }
     }
 }

@@ -14,13 +14,13 @@ internal static class UpCommand
     {
         var shards = TypedOption.Number("--shards", 20, 1, 100_000, "Shards of the namespace 'default'.");
         var instances = TypedOption.Number("--instances", 3, 0, 100, "Instances, one child process each.");
-        var etcd = TypedOption.Etcd("--etcd", "Keep the state in this etcd instead of the embedded store.");
+        var etcd = new ExternalEtcdFlags();
         var nodes = TypedOption.Number(
             "--nodes", 1, 1, 5, "The number of servers. 3 replicate the embedded store and tolerate one failure.");
         nodes.Validators.Add(result =>
         {
             if (!result.Errors.Any() && result.GetValueOrDefault<int>() > 1
-                && result.GetResult(etcd) is { Implicit: false })
+                && result.GetResult(etcd.Endpoints) is { Implicit: false })
                 result.AddError("--nodes applies to the embedded store; with --etcd there is none.");
         });
         var folder = TypedOption.Text(
@@ -41,15 +41,22 @@ internal static class UpCommand
         var supervised = SupervisedOption.Create();
         var command = new Command("up", "Run one server or three, and instances that share their shards.")
         {
-            shards, instances, nodes, etcd, folder, listen, http, supervised,
+            shards, instances, nodes, etcd.All, folder, listen, http, supervised,
         };
+        command.Validators.Add(result =>
+        {
+            if (!StoreOptions.Given(result, etcd.Endpoints)
+                && etcd.All.FirstOrDefault(option => StoreOptions.Given(result, option)) is { } orphan)
+                result.AddError($"{orphan.Name} needs --etcd.");
+        });
         command.SetAction(async (parsed, cancellationToken) =>
         {
             var settings = new UpSettings
             {
                 Shards = parsed.GetValue(shards),
                 Instances = parsed.GetValue(instances),
-                Etcd = parsed.GetValue(etcd),
+                Etcd = parsed.GetValue(etcd.Endpoints),
+                AddEtcd = server => etcd.ReadInto(server, parsed, console.Variable),
                 Nodes = parsed.GetValue(nodes),
                 KeepsState = parsed.GetValue(folder) is not null,
                 Folder = Folder(parsed.GetValue(folder)),

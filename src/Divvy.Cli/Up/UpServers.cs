@@ -79,28 +79,24 @@ internal sealed class UpServers : IAsyncDisposable
     {
         telemetry = TelemetryExport.Start();
         loggers = LogSetup.Create(logLevel);
-        host = await ShardServer.StartAsync(
-            new ShardServerOptions
+        var keepsStore = settings is { KeepsState: true, Etcd: null };
+        var options = new ShardServerOptions
+        {
+            Listen = settings.Listen,
+            Http = settings.Http,
+            Access =
             {
-                Listen = settings.Listen,
-                Http = settings.Http,
-                Etcd = settings.Etcd,
-                Access =
-                {
-                    Anonymous = Environment.GetEnvironmentVariable(AccessFlags.AnonymousVariable),
-                    StrictRoles = AccessFlags.ReadStrictRoles(Environment.GetEnvironmentVariable) ?? false,
-                },
-                Store = new ServerStoreOptions
-                {
-                    DataDirectory = settings.KeepsState ? Path.Combine(settings.Folder, StoreFolder) : null,
-                },
-                SessionTtl = sessionTtl,
-                ControllerTtl = controllerTtl,
-                Namespace = UpSettings.Namespace,
-                NamespaceConfig = new NamespaceConfig { Shards = settings.Shards },
+                Anonymous = Environment.GetEnvironmentVariable(AccessFlags.AnonymousVariable),
+                StrictRoles = AccessFlags.ReadStrictRoles(Environment.GetEnvironmentVariable) ?? false,
             },
-            loggers,
-            cancellationToken);
+            Store = { DataDirectory = keepsStore ? Path.Combine(settings.Folder, StoreFolder) : null },
+            SessionTtl = sessionTtl,
+            ControllerTtl = controllerTtl,
+            Namespace = UpSettings.Namespace,
+            NamespaceConfig = new NamespaceConfig { Shards = settings.Shards },
+        };
+        settings.AddEtcd?.Invoke(options);
+        host = await ShardServer.StartAsync(options, loggers, cancellationToken);
         Listen = [settings.Listen];
         Admin = [new Uri($"http://{settings.Http}")];
     }

@@ -1,3 +1,4 @@
+using Divvy.Server;
 using Divvy.Server.Addresses;
 
 namespace Divvy.Cli.Up;
@@ -12,6 +13,9 @@ internal sealed record UpSettings
     public required int Instances { get; init; }
 
     public ServerList? Etcd { get; init; }
+
+    /// <summary>Adds the endpoints of etcd and the credentials for it to the options of a server.</summary>
+    public Action<ShardServerOptions>? AddEtcd { get; init; }
 
     /// <summary>Servers; more than one keep the embedded store together.</summary>
     public int Nodes { get; init; } = 1;

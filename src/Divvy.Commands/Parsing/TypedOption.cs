@@ -71,7 +71,7 @@ internal static class TypedOption
         Value(name, standard, "BYTES", description).Require(bytes => bytes >= 1, $"{name} must be at least 1.");
 
     /// <summary>Endpoints of an etcd; without a port it is 2379.</summary>
-    public static Option<ServerList?> Etcd(string name, string description) =>
+    public static Option<ServerList?> Etcd(string name, string description, string loginFlags = "--user") =>
         new(name)
         {
             Description = description,
@@ -84,7 +84,8 @@ internal static class TypedOption
                 }
                 catch (FormatException failure)
                 {
-                    result.AddError($"{name}: {failure.Message}");
+                    var hasUser = result.Tokens[0].Value.Contains('@', StringComparison.Ordinal);
+                    result.AddError($"{name}: {failure.Message}{(hasUser ? $" (see {loginFlags})" : "")}");
                     return null;
                 }
             },

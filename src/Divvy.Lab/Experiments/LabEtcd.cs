@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Divvy.Client.Etcd;
+using Divvy.Commands.Admin;
 using Divvy.Commands.Parsing;
 using Divvy.Server.Addresses;
 
@@ -59,12 +60,20 @@ internal sealed class LabEtcd(string? chosen, string folder, TextWriter progress
     private async Task DeleteKeysAsync(string endpoints)
     {
         ServerList.TryParse(endpoints, out var list, out _);
-        await using var client = new EtcdClient(new EtcdClientOptions { Endpoints = [.. list!.Servers] });
+        // The lab's servers have read the same variables.
+        var login = new EtcdLogin(Environment.GetEnvironmentVariable);
         try
         {
+            await using var client = new EtcdClient(new EtcdClientOptions
+            {
+                Endpoints = [.. list!.Servers],
+                User = login.User,
+                Password = login.Password,
+                PasswordFile = login.PasswordFile,
+            });
             await client.DeleteAsync(EtcdRange.Prefix(Prefix));
         }
-        catch (EtcdException failure)
+        catch (Exception failure) when (failure is EtcdException or ArgumentException)
         {
             await progress.WriteLineAsync($"could not remove the keys under {Prefix}: {failure.Message}");
         }

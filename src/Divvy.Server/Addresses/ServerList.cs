@@ -27,7 +27,11 @@ public sealed record ServerList(IReadOnlyList<Uri> Servers) : IReadable<ServerLi
         return true;
     }
 
-    public override string ToString() => string.Join(',', Servers.Select(uri => uri.GetLeftPart(UriPartial.Authority)));
+    public override string ToString() => string.Join(',', Origins);
+
+    /// <summary>The scheme, host and port of each address, without a user or a password that it may contain.</summary>
+    internal IEnumerable<string> Origins =>
+        Servers.Select(uri => uri.GetComponents(UriComponents.SchemeAndServer, UriFormat.UriEscaped));
 
     // A bare host name is more likely a forgotten port than a server on port 80.
     private static bool HasPort(string part, Uri uri) =>

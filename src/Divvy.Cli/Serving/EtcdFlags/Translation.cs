@@ -19,6 +19,9 @@ internal sealed partial class Translation
             line.ReadVariables(variable);
         ClusterFlags.Translate(line);
         ListenFlags.Translate(line);
+        if (line.Settings.GetValueOrDefault("auto-compaction-mode") is { } mode
+            && line.Settings.GetValueOrDefault("auto-compaction-retention")?.Value is null or "0")
+            line.Notes.Add($"{mode.Source} has no effect: it needs an --auto-compaction-retention above 0.");
         Arguments = [arguments[0], .. line.Settings.SelectMany(pair => Words(pair.Key, pair.Value)), .. line.Others];
     }
 

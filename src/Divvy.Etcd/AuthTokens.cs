@@ -11,6 +11,7 @@ internal sealed class AuthTokens(EtcdClientOptions options, ILogger logger) : ID
 {
     private readonly SemaphoreSlim single = new(1, 1);
     private volatile Fetched? current;
+    private bool isRejected;
 
     /// <summary>A user was configured.</summary>
     public bool Enabled => options.User is not null;
@@ -63,7 +64,15 @@ internal sealed class AuthTokens(EtcdClientOptions options, ILogger logger) : ID
                 new AuthenticateRequest { Name = options.User, Password = ReadPassword() },
                 new RpcCallOptions { Timeout = timeout },
                 cancellationToken).ConfigureAwait(false);
+            isRejected = false;
             return response.Token;
+        }
+        catch (RpcException refused) when (refused.Code == RpcStatusCode.InvalidArgument && !isRejected)
+        {
+            // Many callers retry in silence, so the first rejection is logged here.
+            isRejected = true;
+            logger.LoginRejected(connection.Target, options.User);
+            throw;
         }
         catch (RpcException refused) when (refused.Code == RpcStatusCode.FailedPrecondition)
         {

@@ -15,6 +15,11 @@ internal static partial class EtcdLog
     public static partial void AuthenticationIsOff(this ILogger logger, string endpoint, string? user);
 
     [LoggerMessage(
+        Level = LogLevel.Error,
+        Message = "etcd at {Endpoint} rejects the password of the user {User}, or has no such user")]
+    public static partial void LoginRejected(this ILogger logger, string endpoint, string? user);
+
+    [LoggerMessage(
         Level = LogLevel.Warning,
         Message = "The watch of {Range} lost {Endpoint} and resumes at revision {Revision}: {Failure}")]
     public static partial void WatchLost(

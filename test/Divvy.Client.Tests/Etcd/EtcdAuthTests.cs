@@ -150,11 +150,14 @@ public sealed class EtcdAuthTests
         var file = directory.File("password");
         await File.WriteAllTextAsync(file, "secret\n");
         await using var etcd = await StartWithAuthAsync();
-        await using var client = new EtcdClient(Options(etcd.Endpoint) with { User = "root", PasswordFile = file });
+        var log = new CollectedLog();
+        await using var client = new EtcdClient(Options(etcd.Endpoint) with { User = "root", PasswordFile = file }, logger: log);
         var before = await client.PutAsync("a", Bytes("1"));
 
         await ChangeRootPasswordAsync(etcd, "rotated");
         (await Should.ThrowAsync<EtcdException>(client.PutAsync("a", Bytes("2")))).Hint.ShouldContain("password");
+        await Should.ThrowAsync<EtcdException>(client.GetAsync(EtcdRange.Key("a")));
+        log.Problems.ShouldHaveSingleItem().ShouldContain("rejects the password of the user root");
         await File.WriteAllTextAsync(file, "rotated\r\n");
 
         (await client.PutAsync("a", Bytes("2"))).ShouldBe(before + 1);

@@ -1,4 +1,5 @@
 using Divvy.Client.Etcd;
+using Divvy.Coordination;
 using Divvy.Coordination.Layout;
 using Divvy.Coordination.Timing;
 using Divvy.Rpc;
@@ -34,7 +35,7 @@ internal static class ExternalEtcd
         var denied = new List<EtcdRange>();
         foreach (var (key, range) in layout.UsedRanges)
         {
-            var rejection = await ProbeAsync(etcd, key, range, cancellationToken);
+            var rejection = await ProbeAsync(etcd, CreateProbe(key, range), settings, logger, cancellationToken);
             if (Says(rejection, "authentication failed"))
                 throw Invalid($"etcd rejects the user '{user}' or its password", rejection, User, PasswordFile);
             if (Says(rejection, "user name is empty"))
@@ -53,15 +54,20 @@ internal static class ExternalEtcd
         logger.LacksPermission(cause);
     }
 
-    /// <summary>Returns etcd's rejection, or null. etcd checks the permissions for a branch even if it does not run,
-    /// so the probe changes nothing.</summary>
+    /// <summary>etcd checks the permissions for a branch even if it does not run, so this changes nothing.</summary>
+    private static EtcdTxn CreateProbe(string key, EtcdRange range) =>
+        EtcdTxn.If(EtcdCompare.Version(key).Less(0)).Then(EtcdOp.Get(range), EtcdOp.Put(key, ""));
+
+    /// <summary>Returns etcd's rejection, or null.</summary>
     private static async Task<EtcdException?> ProbeAsync(
-        IEtcdClient etcd, string key, EtcdRange range, CancellationToken cancellationToken)
+        IEtcdClient etcd,
+        EtcdTxn probe,
+        ShardServerOptions settings,
+        ILogger logger,
+        CancellationToken cancellationToken)
     {
-        var never = EtcdCompare.Version(key).Less(0);
-        var probe = EtcdTxn.If(never).Then(EtcdOp.Get(range), EtcdOp.Put(key, ""));
         var backoff = new Backoff(TimeProvider.System);
-        while (true)
+        for (var attempt = 1; ; attempt++)
         {
             try
             {
@@ -72,6 +78,8 @@ internal static class ExternalEtcd
             {
                 if (failure.Code is not (RpcStatusCode.Unavailable or RpcStatusCode.DeadlineExceeded))
                     return failure;
+                if (attempt == 1 && settings.Namespace is { } name)
+                    logger.NamespaceWaits(name, failure.Message);
             }
 
             await backoff.WaitAsync(cancellationToken);

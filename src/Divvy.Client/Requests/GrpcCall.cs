@@ -13,6 +13,10 @@ internal static class GrpcCall
     public static bool Is(HttpRequest request) =>
         request.ContentType?.StartsWith(ContentType, StringComparison.OrdinalIgnoreCase) == true;
 
+    /// <summary>False for gRPC-Web, which also works over HTTP/1.1.</summary>
+    public static bool NeedsHttp2(HttpRequest request) =>
+        Is(request) && !request.ContentType!.StartsWith($"{ContentType}-web", StringComparison.OrdinalIgnoreCase);
+
     /// <summary>Sets or replaces the status of a call whose response has not been completed.</summary>
     public static void SetStatus(HttpContext context, RpcStatusCode status, string detail)
     {

@@ -6,6 +6,7 @@ using Divvy.Client.Tests.Servers;
 using Divvy.Rpc;
 using Divvy.Rpc.Sharding;
 using Divvy.TestKit;
+using Grpc.AspNetCore.Server;
 using Microsoft.AspNetCore.Builder;
 
 namespace Divvy.Client.Tests.Endpoints;
@@ -133,6 +134,25 @@ public sealed class OwnerSearchTests
     }
 
     [Fact]
+    public async Task SilentOwner_GrpcStream_OutlastsAnswerTimeout()
+    {
+        var asked = new TaskCompletionSource();
+        var owner = new SilentHandler(asked);
+        var text = Grpc.Core.Marshallers.StringMarshaller;
+        var method = new Grpc.Core.Method<string, string>(Grpc.Core.MethodType.ServerStreaming, "s", "m", text, text);
+        await using var instance = await EndpointFixture.StartAsync(owner, use: app => app
+            .MapPost("/watch/{key}", () => "").RequireShard("key").WithMetadata(new GrpcMethodMetadata(typeof(object), method)));
+        await instance.RouteAsync(First);
+        var answer = instance.Client.PostAsync("/watch/7", new StringContent("", null, "application/grpc"));
+        await Eventually.Within(asked.Task, "a request that was sent on");
+
+        instance.Hosting.Time.Advance(TimeSpan.FromSeconds(101));
+        owner.Response.SetResult(Text("first message"));
+
+        (await (await Eventually.Within(answer, "an answer")).Content.ReadAsStringAsync()).ShouldBe("first message");
+    }
+
+    [Fact]
     public async Task RefusedByTheServers_Request_Gets503ThatSaysWhy()
     {
         await using var instance = await EndpointFixture.StartAsync();
@@ -239,12 +259,13 @@ public sealed class OwnerSearchTests
 
     private sealed class SilentHandler(TaskCompletionSource asked) : HttpMessageHandler
     {
+        public TaskCompletionSource<HttpResponseMessage> Response { get; } = new();
+
         protected override async Task<HttpResponseMessage> SendAsync(
             HttpRequestMessage request, CancellationToken cancellationToken)
         {
             asked.SetResult();
-            await Task.Delay(Timeout.InfiniteTimeSpan, cancellationToken);
-            return new HttpResponseMessage();
+            return await Response.Task.WaitAsync(cancellationToken);
         }
     }
 }

@@ -118,8 +118,8 @@ internal sealed class ForwardExchange(
         // The forwarder completes the handshake of an upgrade after this.
         if (!IsUpgrade(httpContext, proxyResponse))
             Arrival.KeepOwnerHeaders();
-        if (IsStream(httpContext, proxyResponse))
-            await BeginAsync(httpContext.Response, proxyResponse, cancellationToken).ConfigureAwait(false);
+        if (StreamedResponse.Is(httpContext, proxyResponse))
+            await StreamedResponse.BeginAsync(httpContext, proxyResponse, cancellationToken).ConfigureAwait(false);
         return isCopied;
     }
 
@@ -135,31 +135,6 @@ internal sealed class ForwardExchange(
             headers.Remove(HeaderNames.ContentLength);
         return headers;
     }
-
-    /// <summary>Sends the headers ahead, unless some of the body came with them, as that of most answers without a
-    /// length does: then they go together. A read of no bytes tells, and takes nothing.</summary>
-    private static async ValueTask BeginAsync(
-        HttpResponse answer, HttpResponseMessage response, CancellationToken cancellationToken)
-    {
-        if (response.Version != HttpVersion.Version11)
-        {
-            await answer.Body.FlushAsync(cancellationToken).ConfigureAwait(false);
-            return;
-        }
-        var body = await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false);
-        var arrival = body.ReadAsync(Memory<byte>.Empty, cancellationToken).AsTask();
-        if (!arrival.IsCompletedSuccessfully)
-            await Task.WhenAll(answer.Body.FlushAsync(cancellationToken), arrival).ConfigureAwait(false);
-    }
-
-    /// <summary>Whether the caller may have to wait for the body, so that the headers go first: the forwarder would
-    /// keep them until something follows. A gRPC answer that is nothing but headers must end with them.</summary>
-    private static bool IsStream(HttpContext context, HttpResponseMessage response) =>
-        response.StatusCode is >= HttpStatusCode.OK and not HttpStatusCode.NoContent and not HttpStatusCode.NotModified
-        && response.Content.Headers.ContentLength is null
-        && !response.Headers.Contains("grpc-status")
-        && !HttpMethods.IsHead(context.Request.Method)
-        && !HttpMethods.IsConnect(context.Request.Method);
 
     private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
 }

@@ -5,6 +5,8 @@ using Divvy.Client.Http;
 using Divvy.Client.Requests;
 using Divvy.Client.Routing;
 using Divvy.Client.Tunnels.Sending;
+using Grpc.AspNetCore.Server;
+using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.DependencyInjection;
@@ -29,6 +31,7 @@ internal sealed class RequestForwarder(ShardHost host, bool usesTunnels = true)
         && (host.Options.PeerHandler is not { } own || TunnelHandler.OnlySends(own)) ? new(host) : null;
 
     private readonly AttemptDeadlines deadlines = new(host.Time);
+    private readonly StreamingInvoker peers = new(host);
 
     /// <summary>One attempt.</summary>
     /// <param name="context">The request. Its response must not have begun.</param>
@@ -52,7 +55,7 @@ internal sealed class RequestForwarder(ShardHost host, bool usesTunnels = true)
             Address = PeerPort.AddressFor(
                 target.Address, host.Options.Address, isCleartextHttp2, context.Connection.LocalPort),
         };
-        using var attempt = deadlines.Begin(patience);
+        using var attempt = deadlines.Begin(IsGrpcStream(context) ? Timeout.InfiniteTimeSpan : patience);
         var silence = attempt.Source;
         var body = BodyOf(context);
         if (!body.IsComplete)
@@ -84,7 +87,7 @@ internal sealed class RequestForwarder(ShardHost host, bool usesTunnels = true)
                 ? null
                 : await tunnels.TrySendAsync(context, target, exchange, body, silence).ConfigureAwait(false);
             error ??= await Forwarder.Value.SendAsync(
-                context, target.Address, host.Peers, ConfigOf(context, target, isCleartextHttp2), exchange,
+                context, target.Address, peers, ConfigOf(context, target, isCleartextHttp2), exchange,
                 attempt.LendToken()).ConfigureAwait(false);
             if (context.RequestAborted.IsCancellationRequested || context.Response.HasStarted
                 || (error == ForwarderError.None && !exchange.IsRefused)
@@ -107,6 +110,11 @@ internal sealed class RequestForwarder(ShardHost host, bool usesTunnels = true)
             body.Rewind();
         }
     }
+
+    /// <summary>Such a call has no response headers until its first message, which can take any time.</summary>
+    private static bool IsGrpcStream(HttpContext context) =>
+        GrpcCall.Is(context.Request)
+        && context.GetEndpoint()?.Metadata.GetMetadata<GrpcMethodMetadata>() is { Method.Type: not MethodType.Unary };
 
     /// <summary>Prepares for another response. Returns the exception that ended the attempt, if any.</summary>
     private static Exception? ResetResponse(HttpContext context, ForwardExchange exchange)
@@ -148,7 +156,7 @@ internal sealed class RequestForwarder(ShardHost host, bool usesTunnels = true)
     /// TLS came to a port that speaks nothing else, and the owner's is like it.</summary>
     private static bool NeedsPriorKnowledge(HttpRequest request, ForwardTarget target, bool isCleartextHttp2) =>
         target.Address.StartsWith("http:", StringComparison.OrdinalIgnoreCase)
-        && (isCleartextHttp2 || (HttpProtocol.IsHttp2(request.Protocol) && GrpcCall.Is(request)));
+        && (isCleartextHttp2 || (HttpProtocol.IsHttp2(request.Protocol) && GrpcCall.NeedsHttp2(request)));
 
     /// <summary>An upgrade stays one: over HTTP/2 it would be a CONNECT, which an endpoint for GET does not take.
     /// </summary>
@@ -163,5 +171,17 @@ internal sealed class RequestForwarder(ShardHost host, bool usesTunnels = true)
                 : HttpVersionPolicy.RequestVersionOrLower,
             ActivityTimeout = Timeout.InfiniteTimeSpan,
         };
+    }
+
+    /// <summary>YARP does not let a transformer replace the content. The base class's handler is never used.</summary>
+    private sealed class StreamingInvoker(ShardHost host) : HttpMessageInvoker(new SocketsHttpHandler())
+    {
+        public override Task<HttpResponseMessage> SendAsync(
+            HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            if (request.Content is { } body)
+                request.Content = new StreamedContent(body);
+            return host.Peers.SendAsync(request, cancellationToken);
+        }
     }
 }

@@ -18,7 +18,9 @@ namespace Divvy.Rpc.Listening;
 /// </summary>
 internal sealed class DualSocket(IPEndPoint endPoint)
 {
-    private const int MaxUndecided = 1024;
+    /// <summary>Callers of a gateway open connections ahead of their requests, and must not hold up the others.
+    /// </summary>
+    private const int MaxUndecided = 65_536;
 
     /// <summary>As long as Kestrel waits for the headers of a request.</summary>
     private static readonly TimeSpan FirstBytesTimeout = TimeSpan.FromSeconds(30);

@@ -49,7 +49,7 @@ public sealed class ShardGateway : IDisposable
     /// <param name="options">The options, which are validated here.</param>
     /// <param name="forwarder">Streams requests and responses.</param>
     /// <param name="time">The clock, or null for the system clock.</param>
-    /// <param name="logger">Logs when keys become hot or stop being hot. Null disables logging.</param>
+    /// <param name="logger">Logs hot keys, and options that have no effect. Null disables logging.</param>
     /// <exception cref="ArgumentException">Options are invalid. The message lists them.</exception>
     public ShardGateway(
         ShardRouter router,
@@ -67,7 +67,9 @@ public sealed class ShardGateway : IDisposable
         this.time = time ??= BootTimeProvider.Instance;
         keyLimit = options.KeyLimit;
         var standings = new InstanceStandings(time);
-        var limits = new ForwardingLimits(options.Deadline, options.MaxConnectionsPerInstance);
+        var limits = new ForwardingLimits(
+            options.Deadline, options.EffectiveResponseTimeout, options.MaxConnectionsPerInstance,
+            options.MaxHeaderBytes);
         owners = OwnerInvoker.Create(router, limits, standings, time);
         direct = new DirectLane(router, limits, standings);
         var load = new InstanceLoad(options.MaxRequestsPerInstance);
@@ -75,7 +77,7 @@ public sealed class ShardGateway : IDisposable
         replicas = new ReplicaChoice(load, Random.Shared);
         var fence = new WriteFence();
         writes = new WriteGuard(fence, options.Deadline, time);
-        instances = OwnerInvoker.CreatePlain(limits);
+        instances = OwnerInvoker.CreatePlain();
         copies = new CopyAgent(router, instances, fence.Pass, time, new Random());
         var resources = new ResourceRegistry(options.CacheEntries, options.CacheBytes / ResourceShare, time);
         desk = new AnswerDesk(
@@ -89,6 +91,7 @@ public sealed class ShardGateway : IDisposable
             time);
         cache = new CacheSettings(options.Cache, options.CacheTtl);
         var log = logger?.Escaped() ?? NullLogger<ShardGateway>.Instance;
+        IneffectiveOptions.Warn(options, log);
         Heat = new HeatWatch(router, new HotKeyPolicy(), time, log);
         metrics = new GatewayMetrics(this, router.Namespace);
         traffic = new GatewayTraffic(router);

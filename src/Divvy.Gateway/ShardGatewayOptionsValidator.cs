@@ -12,6 +12,9 @@ internal sealed class ShardGatewayOptionsValidator : IValidateOptions<ShardGatew
         errors.Defined(options.Cache);
         errors.Positive(options.CacheTtl);
         errors.Positive(options.Deadline);
+        errors.Check(options.ResponseTimeout, !(options.ResponseTimeout <= TimeSpan.Zero), "above 0");
+        errors.InRange(options.MaxHeaderBytes, 1 << 10, 1 << 20);
+        errors.Positive(options.MaxHeaderCount);
         errors.Positive(options.CacheEntries);
         errors.Positive(options.CacheBytes);
         errors.NotNegative(options.MaxAnswerBytes);

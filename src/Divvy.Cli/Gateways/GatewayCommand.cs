@@ -1,4 +1,6 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
+using System.Net;
 using System.Text;
 using Divvy.Cli.Serving;
 using Divvy.Client.Http;
@@ -9,18 +11,18 @@ using Divvy.Commands.Parsing;
 using Divvy.Commands.Processes;
 using Divvy.Gateway;
 using Divvy.Rpc.Listening;
-using Divvy.Rpc.Tls;
 using Divvy.Server;
 using Divvy.Server.Addresses;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging;
 
 namespace Divvy.Cli.Gateways;
 
 /// <summary><c>divvy gateway</c>.</summary>
-internal sealed class GatewayCommand
+internal sealed partial class GatewayCommand
 {
     /// <summary>Continues on the thread that hears of a socket's data. Spares a quarter of the processor time; nothing
     /// in a gateway blocks.</summary>
@@ -29,7 +31,7 @@ internal sealed class GatewayCommand
     private readonly Option<ServerList?> servers = ServerListOption.Create();
     private readonly Option<string> space = NamespaceOption.Create();
     private readonly Option<ListenAddress> listen = TypedOption.Listen(
-        "--listen", ListenAddress.Loopback(8000), "The address to accept requests on.");
+        "--listen", ListenAddress.Loopback(8000), "The address to accept requests on, over HTTP/1.1 and HTTP/2.");
     private readonly Option<ListenAddress> http = TypedOption.Listen(
         "--http",
         ListenAddress.Loopback(8001),
@@ -37,18 +39,8 @@ internal sealed class GatewayCommand
     private readonly Option<KeyPlace?> key = TypedOption.Of<KeyPlace>(
         "--key", "PLACE", "Where to find the key of a request: /players/{player}, header:NAME or query:NAME.",
         KeyPlace.TryParse);
-    private readonly Option<CacheMode> cache = TypedOption.Value(
-        "--cache", CacheMode.Auto, "auto|on|off", "Which reads are cached: auto (hot keys), on (all) or off (none).");
-    private readonly Option<Duration> cacheTtl = TypedOption.Duration(
-        "--cache-ttl", Duration.Seconds(1), "How long a response is cached, unless its headers specify otherwise.");
-    private readonly Option<int> cacheEntries = TypedOption.Number(
-        "--cache-entries", 10_000, 1, 10_000_000, "The maximum number of cached responses.");
-    private readonly Option<long> cacheBytes = TypedOption.Bytes(
-        "--cache-bytes", 64L << 20, "The maximum size of the cache.");
-    private readonly Option<Duration> deadline = TypedOption.Duration(
-        "--deadline", Duration.Seconds(10), "How long a request may take until its response starts.");
-    private readonly Option<int?> keyLimit = TypedOption.OptionalNumber(
-        "--key-limit", 1, int.MaxValue, "The maximum requests per second for one hot key that reach its owner.");
+    private readonly GatewayFlags flags = new();
+    private readonly TlsFlags listenTls = new("listen", "--listen-client-ca", "--listen");
     private readonly CredentialOptions credentials = new("--cert-key");
     private readonly AccessFlags access = new();
     private readonly TlsFlags httpTls = TlsFlags.OfHttp("--http");
@@ -65,8 +57,8 @@ internal sealed class GatewayCommand
         gateway.key.Required = true;
         var command = new Command("gateway", "Forward HTTP requests to the owners of their keys, and cool hot keys.")
         {
-            gateway.key, gateway.space, gateway.servers, gateway.listen, gateway.http, gateway.cache, gateway.cacheTtl,
-            gateway.cacheEntries, gateway.cacheBytes, gateway.deadline, gateway.keyLimit,
+            gateway.key, gateway.space, gateway.servers, gateway.listen, gateway.listenTls.All, gateway.http,
+            gateway.flags.All,
             gateway.credentials.All, gateway.access.All, gateway.httpTls.All, gateway.logLevel, gateway.supervised,
         };
         command.SetAction((parsed, cancellationToken) => gateway.RunAsync(parsed, console, cancellationToken));
@@ -81,12 +73,16 @@ internal sealed class GatewayCommand
         using var stop = new StopSignal(parsed.GetValue(supervised), cancellationToken);
         using var telemetry = TelemetryExport.Start();
         var name = parsed.GetRequiredValue(space);
-        var builder = Builder(parsed.GetValue(listen), parsed.GetValue(logLevel));
+        var builder = Builder(parsed.GetValue(logLevel));
+        using var loggers = LogSetup.Create(parsed.GetValue(logLevel));
+        var logger = loggers.CreateLogger<GatewayCommand>().Escaped();
+        ListenToCallers(builder, parsed, logger);
         var asked = ServerListOption.Read(parsed.GetValue(servers), console);
         var shown = credentials.Read(parsed, console, asked);
+        WarnOfUnusedFlags(parsed, asked, logger);
         builder.Services.AddShardGateway(
             name,
-            options => Read(parsed, options),
+            options => flags.Read(parsed, options),
             router => (router.Servers, router.Credentials) = ([.. asked], shown));
         await using var callers = builder.Build();
         var place = parsed.GetRequiredValue(key)!;
@@ -94,11 +90,12 @@ internal sealed class GatewayCommand
         var path = place.Pattern.Replace($"/{KeyPlace.Rest}", "", StringComparison.Ordinal);
         callers.MapFallback(() => Results.Problem(
             $"This gateway serves only paths under {path}.", statusCode: StatusCodes.Status404NotFound));
-        var tls = httpTls.Read(parsed)?.Load(callers.Logger.Escaped()).Certificates;
-        await using var operators = OperatorPort.Build(
-            Builder(parsed.GetValue(http), parsed.GetValue(logLevel), tls),
-            callers.Services,
-            access.Read(parsed, console.Variable));
+        var tls = httpTls.Read(parsed)?.Load(logger).Certificates;
+        var view = Builder(parsed.GetValue(logLevel));
+        var address = parsed.GetValue(http);
+        view.WebHost.ConfigureKestrel(
+            options => options.Listen(address.Address, address.Port, port => port.UseTls(tls)));
+        await using var operators = OperatorPort.Build(view, callers.Services, access.Read(parsed, console.Variable));
         try
         {
             await operators.StartAsync(stop.Token);
@@ -117,8 +114,20 @@ internal sealed class GatewayCommand
         return (int)ExitCode.Ok;
     }
 
-    private static WebApplicationBuilder Builder(
-        ListenAddress address, LogLevel level, ReloadedFiles<TlsMaterial>? tls = null)
+    private void ListenToCallers(WebApplicationBuilder builder, ParseResult parsed, ILogger logger)
+    {
+        var address = parsed.GetValue(listen);
+        var port = new RpcListenOptions { Certificates = listenTls.Read(parsed)?.Load(logger).Certificates };
+        builder.WebHost.ListenDual(new IPEndPoint(address.Address, address.Port), port);
+        builder.WebHost.ConfigureKestrel(options =>
+        {
+            // ListenDual's own selector is for clients of etcd, and slows down the parsing of every header.
+            options.RequestHeaderEncodingSelector = new KestrelServerOptions().RequestHeaderEncodingSelector;
+            flags.Read(parsed, options.Limits);
+        });
+    }
+
+    private static WebApplicationBuilder Builder(LogLevel level)
     {
         var builder = UnwatchedHost.CreateBuilder();
         LogSetup.Configure(builder.Logging, level);
@@ -140,18 +149,24 @@ internal sealed class GatewayCommand
                     or ShardHeaders.Generation or ShardHeaders.Instance
                     ? null
                     : Encoding.UTF8;
-            options.Listen(address.Address, address.Port, port => port.UseTls(tls));
         });
         return builder;
     }
 
-    private void Read(ParseResult parsed, ShardGatewayOptions options)
+    /// <summary>Warns of flags that the gateway shares with other commands, and that have no effect here.</summary>
+    private void WarnOfUnusedFlags(ParseResult parsed, IReadOnlyList<Uri> servers, ILogger logger)
     {
-        options.Cache = parsed.GetValue(cache);
-        options.CacheTtl = parsed.GetValue(cacheTtl).Value;
-        options.CacheEntries = parsed.GetValue(cacheEntries);
-        options.CacheBytes = parsed.GetValue(cacheBytes);
-        options.KeyLimit = parsed.GetValue(keyLimit);
-        options.Deadline = parsed.GetValue(deadline).Value;
+        if (parsed.GetResult("--strict-roles") is OptionResult { Implicit: false })
+            LogUnusedFlag(logger, "--strict-roles", "the port --http serves no calls. Set it on the servers");
+        if (servers.Any(server => server.Scheme == Uri.UriSchemeHttps))
+            return;
+        foreach (var flag in credentials.All.Where(flag => flag.Name is "--cacert" or "--cert"))
+        {
+            if (parsed.GetResult(flag) is { Implicit: false })
+                LogUnusedFlag(logger, flag.Name, "it applies to the servers, and no address in --server has https://");
+        }
     }
+
+    [LoggerMessage(LogLevel.Warning, "{Flag} has no effect: {Reason}")]
+    private static partial void LogUnusedFlag(ILogger logger, string flag, string reason);
 }

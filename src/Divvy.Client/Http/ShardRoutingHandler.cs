@@ -40,6 +40,9 @@ public sealed class ShardRoutingHandler : DelegatingHandler
     /// <summary>False for a gateway, which counts its own responses.</summary>
     internal bool CountsFailures { get; init; } = true;
 
+    /// <summary>False for a gateway, whose inner handler limits how long an owner can be silent.</summary>
+    internal bool DeadlineEndsAttempts { get; init; } = true;
+
     /// <exception cref="ShardDeadlineException">No attempt succeeded before the deadline. The message names the shard,
     /// and the inner exception is from the last attempt.</exception>
     protected override Task<HttpResponseMessage> SendAsync(
@@ -68,6 +71,7 @@ public sealed class ShardRoutingHandler : DelegatingHandler
         var dueMs = time.NowMs() + deadlineMs;
         using var late = new SafeTimeout(deadline, time);
         using var given = cancellationToken.UnsafeRegister(Cancel, late);
+        var endsAttempt = DeadlineEndsAttempts ? late.Token : cancellationToken;
         var isAnswered = false;
         try
         {
@@ -89,7 +93,7 @@ public sealed class ShardRoutingHandler : DelegatingHandler
                     throw Overloaded(routed, turn, address, deadline);
                 if (!router.IsStillTheWay(table, entry, instance.Requests, turn))
                     continue;
-                if (await AttemptAsync(routed, entry, instance, turn, late.Token).ConfigureAwait(false) is { } answer)
+                if (await AttemptAsync(routed, entry, instance, turn, endsAttempt).ConfigureAwait(false) is { } answer)
                 {
                     isAnswered = HttpAttempt.OutcomeOf(answer) == AttemptOutcome.Completed;
                     return answer;

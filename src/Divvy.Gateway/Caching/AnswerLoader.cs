@@ -42,15 +42,15 @@ internal sealed class AnswerLoader(
             miss.RemoveConditions();
         else if (read.Route.Owner is { } owner && (place = load.TryEnter(owner.Instance)) is null)
             return LoadedValue<StoredAnswer>.NotShared;
-        var own = new OwnResponse(place);
+        HttpResponseMessage? own = null;
         try
         {
             if (!read.TryLoad(isRefresh))
                 return LoadedValue<StoredAnswer>.NotShared;
             await copies.AskAsync(miss.Request, read.Route.Address, read.TimeToLive).ConfigureAwait(false);
             var sent = time.GetTimestamp();
-            own.Response = await owners.SendAsync(miss.Request, cancellationToken).ConfigureAwait(false);
-            var loaded = await ReadAsync(miss, own.Response, sent, cancellationToken).ConfigureAwait(false);
+            own = await owners.SendAsync(miss.Request, cancellationToken).ConfigureAwait(false);
+            var loaded = await ReadAsync(miss, own, sent, cancellationToken).ConfigureAwait(false);
             if (loaded.Value is null)
             {
                 miss.Keep(own);
@@ -58,18 +58,19 @@ internal sealed class AnswerLoader(
             }
             return loaded;
         }
-        catch (Exception failure) when (failure is HttpRequestException or IOException or InstanceHangsException)
+        catch (Exception failure) when (failure is HttpRequestException or IOException or ForwardingException)
         {
             return new LoadedValue<StoredAnswer>(null, 0, TimeSpan.Zero)
             {
                 Failure = failure,
                 // What took until the deadline would take as long again.
-                IsWorthRepeating = failure is not (ShardDeadlineException or InstanceHangsException),
+                IsWorthRepeating = failure is not (ShardDeadlineException or ForwardingException),
             };
         }
         finally
         {
             own?.Dispose();
+            place?.Leave();
         }
     }
 
@@ -96,6 +97,8 @@ internal sealed class AnswerLoader(
             .ConfigureAwait(false);
         if (body is null)
             return NotShared(miss, "the responses are streams or larger than MaxAnswerBytes");
+        if (response.TrailingHeaders.NonValidated.Count > 0)
+            return NotShared(miss, "the responses have trailers");
         var timeToLive = policy.TimeToLive(time.GetElapsedTime(sent), miss.Read.TimeToLive);
         if (timeToLive <= TimeSpan.Zero)
             return NotShared(miss, ReusePolicy.Stale);

@@ -14,7 +14,7 @@ internal sealed class CacheMiss : IDisposable
     private readonly List<KeyValuePair<string, StringValues>> headers;
     private readonly IPAddress? caller;
     private readonly Lock gate = new();
-    private OwnResponse? own;
+    private HttpResponseMessage? own;
     private bool hasLeft;
 
     private CacheMiss(HttpContext context, CacheRead read, AnswerId id)
@@ -67,12 +67,12 @@ internal sealed class CacheMiss : IDisposable
         get
         {
             lock (gate)
-                return own?.Response;
+                return own;
         }
     }
 
     /// <summary>Takes ownership of a response that is for this caller alone.</summary>
-    public void Keep(OwnResponse response)
+    public void Keep(HttpResponseMessage response)
     {
         lock (gate)
         {
@@ -87,7 +87,7 @@ internal sealed class CacheMiss : IDisposable
 
     public void Dispose()
     {
-        OwnResponse? kept;
+        HttpResponseMessage? kept;
         lock (gate)
             (kept, own, hasLeft) = (own, null, true);
         kept?.Dispose();

@@ -78,7 +78,8 @@ internal sealed class CopyLine(
                 return LongPause;
             if (response.StatusCode != HttpStatusCode.OK || Words(response) is not [var token, var leaseMs, var number])
             {
-                isOld = true;
+                // A port that supports only HTTP/2 responds with 400, whatever the instance's version.
+                isOld = response.StatusCode != HttpStatusCode.BadRequest;
                 return LongPause;
             }
             Take(await response.Content.ReadAsByteArrayAsync(either.Token).ConfigureAwait(false));

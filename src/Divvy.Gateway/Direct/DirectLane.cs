@@ -3,6 +3,7 @@ using System.Net;
 using System.Runtime.CompilerServices;
 using Divvy.Client.Routing;
 using Divvy.Core.Routing;
+using Divvy.Gateway.Headers;
 using Divvy.Gateway.Instances;
 using Divvy.Gateway.Problems;
 using Microsoft.AspNetCore.Http;
@@ -33,19 +34,25 @@ internal sealed class DirectLane : IDisposable
     }
 
     /// <summary>False: nothing was said to the caller, and the request is to go another way.</summary>
-    public async ValueTask<bool> TryAnswerAsync(HttpContext context, string key, RouteEntry route)
+    public async ValueTask<bool> TryAnswerAsync(HttpContext context, string key, RouteEntry route, OwnerWait wait)
     {
         if (!IsPlain(context.Request) || route is not { Address: not null, IsActivating: false })
             return false;
         var target = targets.GetValue(route, MakeTarget);
         if (target.Line is not { } line || !target.Standing.IsGood)
             return false;
-        var deadlineMs = Environment.TickCount64 + (long)limits.Deadline.TotalMilliseconds;
+        // The response to a request over HTTP/2 can have trailers, if the owner supports them.
+        if (CallerProtocol.IsHttp2OrLater(context.Request) && !route.IsReplica
+            && !target.Standing.Http2.HasRefused(route.Owner?.Session))
+            return false;
+        var deadlineMs = Environment.TickCount64 + (long)limits.ResponseTimeout.TotalMilliseconds;
         if (await line.TakeAsync(deadlineMs).ConfigureAwait(false) is not { } connection)
             return false;
         var outcome = DirectOutcome.NotAnswered;
         try
         {
+            connection.Route = route;
+            connection.Wait = wait;
             connection.Request.ResetWrittenCount();
             RequestHead.Write(context, key, target.ShardLines, router.Credential, connection.Request);
             outcome = await connection.ExchangeAsync(context).ConfigureAwait(false);
@@ -64,11 +71,8 @@ internal sealed class DirectLane : IDisposable
         if (Environment.TickCount64 < deadlineMs)
             return false;
         target.Standing.Hangs.Failed();
-        await GatewayProblems.LateAsync(
-            context,
-            $"The owner of key '{key}', {route.Address}, did not respond"
-                + $" within {limits.Deadline.TotalSeconds:0.###} s.")
-            .ConfigureAwait(false);
+        var silent = ForwardingException.Silent(key, route.Address, limits.ResponseTimeout);
+        await GatewayProblems.UnansweredAsync(context, silent).ConfigureAwait(false);
         return true;
     }
 
@@ -98,8 +102,8 @@ internal sealed class DirectLane : IDisposable
         var line = address.Scheme == Uri.UriSchemeHttp && address.AbsolutePath == "/"
             ? lines.GetOrAdd(
                 address.Authority,
-                static (_, to) => new InstanceLine(new DnsEndPoint(to.Address.IdnHost, to.Address.Port), to.Limit),
-                (Address: address, Limit: limits.MaxConnections))
+                static (_, to) => new InstanceLine(new DnsEndPoint(to.Address.IdnHost, to.Address.Port), to.Limits),
+                (Address: address, Limits: limits))
             : null;
         return new Target(line, instances.Of(address.Authority), RequestHead.ShardLines(router, route));
     }
@@ -107,7 +111,17 @@ internal sealed class DirectLane : IDisposable
     private void Sweep()
     {
         foreach (var line in lines.Values)
-            line.Sweep(Environment.TickCount64);
+            line.Sweep(Environment.TickCount64, IsAbandoned);
+    }
+
+    /// <summary>Whether a read has waited for the <c>Deadline</c> at an instance that has lost the shard. It then goes
+    /// to the new owner.</summary>
+    private bool IsAbandoned(OwnerConnection connection)
+    {
+        var sentMs = connection.DeadlineMs - (long)limits.ResponseTimeout.TotalMilliseconds;
+        return Environment.TickCount64 - sentMs >= limits.Deadline.TotalMilliseconds
+            && connection.Route is { } route && router.Find(route.Shard) is var now
+            && now?.Owner != route.Owner && now?.Replicas.Any(replica => replica.Owner == route.Owner) != true;
     }
 
     /// <param name="Line">Null: it cannot be reached this way.</param>

@@ -1,12 +1,13 @@
 using System.Net;
 using System.Net.Sockets;
+using Divvy.Gateway.Instances;
 
 namespace Divvy.Gateway.Direct;
 
 /// <summary>The connections to one instance. Thread-safe.</summary>
 /// <param name="target">Where it is.</param>
-/// <param name="limit">The most connections.</param>
-internal sealed class InstanceLine(DnsEndPoint target, int limit)
+/// <param name="limits">Its size, in which streams do not count.</param>
+internal sealed class InstanceLine(DnsEndPoint target, ForwardingLimits limits)
 {
     /// <summary>Shorter than servers keep idle connections: Kestrel does for 130 s, some proxies for 60.</summary>
     private const long LongestIdleMs = 45_000;
@@ -31,7 +32,7 @@ internal sealed class InstanceLine(DnsEndPoint target, int limit)
                 }
                 known.Dispose();
             }
-            if (busy.Count >= limit)
+            if (busy.Count >= limits.MaxConnections)
                 return null;
         }
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
@@ -45,7 +46,11 @@ internal sealed class InstanceLine(DnsEndPoint target, int limit)
             socket.Dispose();
             return null;
         }
-        var connection = new OwnerConnection(socket) { DeadlineMs = deadlineMs };
+        var connection = new OwnerConnection(socket, Detach)
+        {
+            DeadlineMs = deadlineMs,
+            MaxHeadBytes = limits.MaxHeaderBytes,
+        };
         lock (busy)
             busy.Add(connection);
         return connection;
@@ -57,6 +62,7 @@ internal sealed class InstanceLine(DnsEndPoint target, int limit)
         lock (busy)
         {
             busy.Remove(connection);
+            isUsable &= idle.Count < limits.MaxConnections;
             if (isUsable)
             {
                 connection.IdleSinceMs = Environment.TickCount64;
@@ -67,13 +73,14 @@ internal sealed class InstanceLine(DnsEndPoint target, int limit)
             connection.Dispose();
     }
 
-    /// <summary>Ends the connections whose answers are late, and those that nobody has used for long.</summary>
+    /// <summary>Ends the connections whose answers are late or abandoned, and those that nobody has used for long.
+    /// </summary>
     /// <returns>How many answers were late.</returns>
-    public int Sweep(long nowMs)
+    public int Sweep(long nowMs, Func<OwnerConnection, bool> isAbandoned)
     {
         lock (busy)
         {
-            var late = busy.Where(one => one.DeadlineMs is > 0 and var deadline && deadline <= nowMs).ToList();
+            var late = busy.Where(IsLate).ToList();
             late.ForEach(connection => connection.Dispose());
             if (idle.Any(IsStale))
             {
@@ -83,6 +90,11 @@ internal sealed class InstanceLine(DnsEndPoint target, int limit)
                 all.Where(IsStale).ToList().ForEach(connection => connection.Dispose());
             }
             return late.Count;
+
+            bool IsLate(OwnerConnection connection) =>
+                connection.DeadlineMs is > 0 and var deadline && (deadline <= nowMs || isAbandoned(connection))
+                // Its response may have begun in the meantime.
+                && connection.DeadlineMs > 0;
 
             bool IsStale(OwnerConnection connection) => nowMs - connection.IdleSinceMs >= LongestIdleMs;
         }
@@ -96,5 +108,12 @@ internal sealed class InstanceLine(DnsEndPoint target, int limit)
                 connection.Dispose();
             idle.Clear();
         }
+    }
+
+    /// <summary>Stops counting a connection whose response has become a stream.</summary>
+    private void Detach(OwnerConnection connection)
+    {
+        lock (busy)
+            busy.Remove(connection);
     }
 }

@@ -2,18 +2,19 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Net.Sockets;
 using Divvy.Client.AspNetCore.Streaming;
+using Divvy.Core.Routing;
 using Divvy.Gateway.Headers;
+using Divvy.Gateway.Instances;
 using Microsoft.AspNetCore.Http;
 
 namespace Divvy.Gateway.Direct;
 
 /// <summary>A connection to an instance, for one request at a time.</summary>
-internal sealed class OwnerConnection(Socket socket) : IDisposable
+/// <param name="socket">The connected socket.</param>
+/// <param name="detach">Called when a response does not arrive at once.</param>
+internal sealed class OwnerConnection(Socket socket, Action<OwnerConnection>? detach = null) : IDisposable
 {
     private const int BufferBytes = 16_384;
-
-    /// <summary>The limit of <see cref="SocketsHttpHandler"/>.</summary>
-    private const int MaxHeadBytes = 65_536;
 
     private readonly ResponseHead head = new();
     private byte[] buffer = new byte[BufferBytes];
@@ -26,6 +27,15 @@ internal sealed class OwnerConnection(Socket socket) : IDisposable
     /// <summary>By when the present answer has to begin, in milliseconds of the system's clock; 0: there is no such
     /// time.</summary>
     public long DeadlineMs { get; set; }
+
+    /// <summary>A response with a larger head is left to the general path, which rejects it.</summary>
+    public int MaxHeadBytes { get; init; } = 65_536;
+
+    /// <summary>The route of the present request.</summary>
+    public RouteEntry? Route { get; set; }
+
+    /// <summary>The present request's wait, which ends when its response begins.</summary>
+    public OwnerWait? Wait { get; set; }
 
     /// <summary>Since when it has been idle.</summary>
     public long IdleSinceMs { get; set; }
@@ -44,6 +54,7 @@ internal sealed class OwnerConnection(Socket socket) : IDisposable
                     && TryBeginResponse(context.Response))
                 {
                     outcome = DirectOutcome.AnsweredAndClosed;
+                    Wait?.End();
                     using var relayed = head.ContentLength is null && EventStream.Is(context.Response.ContentType)
                         ? RelayedStream.Of(context)
                         : null;
@@ -85,12 +96,12 @@ internal sealed class OwnerConnection(Socket socket) : IDisposable
         while (true)
         {
             if (end == buffer.Length && buffer.Length < MaxHeadBytes)
-                Array.Resize(ref buffer, MaxHeadBytes);
+                Array.Resize(ref buffer, Math.Min(4 * buffer.Length, MaxHeadBytes));
             if (end - begin == buffer.Length || !await ReceiveAsync().ConfigureAwait(false))
                 return false;
             while (buffer.AsSpan(begin, end - begin).IndexOf("\r\n\r\n"u8) is >= 0 and var length)
             {
-                if (!head.TryRead(buffer.AsSpan(begin, length)))
+                if (length > MaxHeadBytes || !head.TryRead(buffer.AsSpan(begin, length)))
                     return false;
                 begin += length + 4;
                 if (head.Status is < 100 or >= 200 or StatusCodes.Status101SwitchingProtocols)
@@ -104,6 +115,9 @@ internal sealed class OwnerConnection(Socket socket) : IDisposable
     {
         DeadlineMs = 0;
         if (head.Status is < 200 or StatusCodes.Status421MisdirectedRequest || head.IsOfHost)
+            return false;
+        // This is how a replica's port that supports only HTTP/2 rejects HTTP/1.1.
+        if (head is { Status: StatusCodes.Status400BadRequest, IsKeptAlive: false } && Route is { IsReplica: true })
             return false;
         try
         {
@@ -159,6 +173,8 @@ internal sealed class OwnerConnection(Socket socket) : IDisposable
             // What is here as a whole goes out with the headers, when the request ends.
             if (length == 0)
                 return !isBegun || await FlushAsync(output, context).ConfigureAwait(false);
+            if (!isBegun)
+                detach?.Invoke(this);
             isBegun = true;
             if (!await FlushAsync(output, context).ConfigureAwait(false))
                 return false;
@@ -187,6 +203,8 @@ internal sealed class OwnerConnection(Socket socket) : IDisposable
             if (body.IsComplete)
                 return !isBegun || await FlushAsync(output, context).ConfigureAwait(false);
             // The rest may take long, and the caller wants what there is.
+            if (!isBegun)
+                detach?.Invoke(this);
             isBegun = true;
             if (!await FlushAsync(output, context).ConfigureAwait(false) || !await ReceiveAsync().ConfigureAwait(false))
                 return false;

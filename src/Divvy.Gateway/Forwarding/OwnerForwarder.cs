@@ -1,9 +1,11 @@
 using Divvy.Client.AspNetCore.Streaming;
 using Divvy.Core.Routing;
 using Divvy.Gateway.Direct;
+using Divvy.Gateway.Headers;
 using Divvy.Gateway.Instances;
 using Divvy.Gateway.Problems;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Yarp.ReverseProxy.Forwarder;
 
 namespace Divvy.Gateway.Forwarding;
@@ -27,23 +29,28 @@ internal sealed class OwnerForwarder(
     /// <returns>Whether it is certain that the owner does not work on it any more.</returns>
     public async Task<bool> SendAsync(HttpContext context, string key, RouteEntry? route, string? writer = null)
     {
-        var owner = route?.Owner?.Instance;
+        // A gRPC call takes no place, because a unary call cannot be told from a stream that is still silent.
+        var owner = CallerProtocol.IsGrpc(context.Request) ? null : route?.Owner?.Instance;
         var place = owner is { } instance ? load.TryEnter(instance) : null;
         if (place is null && owner is { } busy)
         {
-            await GatewayProblems.BusyAsync(context, $"{load.Limit} requests are in flight to instance {busy}.")
+            await GatewayProblems.UnansweredAsync(context, ForwardingException.Busy(busy.Value, load.Limit))
                 .ConfigureAwait(false);
             return true;
         }
+        var wait = new OwnerWait(place);
         try
         {
-            if (route is not null && await direct.TryAnswerAsync(context, key, route).ConfigureAwait(false))
+            if (route is not null && await direct.TryAnswerAsync(context, key, route, wait).ConfigureAwait(false))
                 return true;
-            return await ForwardAsync(context, owners, new OwnerRequest(key, writer)).ConfigureAwait(false);
+            if (context.Features.Get<IHttpRequestBodyDetectionFeature>() is not { CanHaveBody: false })
+                RequestBodyHandler.LiftLimits(context);
+            var request = new OwnerRequest(key, writer) { Wait = wait };
+            return await ForwardAsync(context, owners, request).ConfigureAwait(false);
         }
         finally
         {
-            place?.Leave();
+            wait.End();
         }
     }
 
@@ -61,13 +68,14 @@ internal sealed class OwnerForwarder(
             .ConfigureAwait(false);
         if (error == ForwarderError.None)
             return true;
-        if (!context.Response.HasStarted && !context.RequestAborted.IsCancellationRequested
-            // Then the caller's body was too large, too slow or broken, and the status says which.
-            && error is not (ForwarderError.RequestBodyClient or ForwarderError.RequestBodyCanceled))
-        {
-            var failure = context.Features.Get<IForwarderErrorFeature>()?.Exception;
+        if (context.Response.HasStarted || context.RequestAborted.IsCancellationRequested)
+            return false;
+        var failure = context.Features.Get<IForwarderErrorFeature>()?.Exception;
+        // YARP also blames the caller for a read that was canceled because the owner's connection had failed.
+        if (error is ForwarderError.RequestBodyClient && failure?.InnerException is not OperationCanceledException)
+            await GatewayProblems.BodyRejectedAsync(context).ConfigureAwait(false);
+        else
             await GatewayProblems.UnansweredAsync(context, failure).ConfigureAwait(false);
-        }
         return false;
     }
 

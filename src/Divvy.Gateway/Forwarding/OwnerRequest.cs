@@ -1,7 +1,10 @@
+using System.Net;
 using Divvy.Client.AspNetCore.Forwarding;
 using Divvy.Client.Http;
 using Divvy.Client.Requests;
 using Divvy.Gateway.Headers;
+using Divvy.Gateway.Instances;
+using Divvy.Gateway.Problems;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
 using Yarp.ReverseProxy.Forwarder;
@@ -15,6 +18,22 @@ internal sealed class OwnerRequest(string key, string? gateway = null) : HttpTra
 {
     /// <summary>The host that stands for "wherever the shard is".</summary>
     public const string AnyOwner = "http://shards";
+
+    private static readonly HttpRequestOptionsKey<OwnerRequest> Option = new("Divvy.OwnerRequest");
+
+    /// <summary>Null for a load of the cache, which has no body and ends its own wait.</summary>
+    public OwnerWait? Wait { get; init; }
+
+    /// <summary>The caller uses HTTP/2 or later. A WebSocket is forwarded as an upgrade of HTTP/1.1 all the same,
+    /// because an endpoint for GET does not take a CONNECT.</summary>
+    public bool PrefersHttp2 { get; private set; }
+
+    public bool IsGrpc { get; private set; }
+
+    /// <summary>Returns the transformer that has made a request.</summary>
+    public static OwnerRequest Of(HttpRequestMessage request) => request.Options.TryGetValue(Option, out var maker)
+        ? maker
+        : throw new InvalidOperationException("The request was not made by the gateway.");
 
     public override async ValueTask TransformRequestAsync(
         HttpContext httpContext,
@@ -36,11 +55,23 @@ internal sealed class OwnerRequest(string key, string? gateway = null) : HttpTra
             proxyRequest.Headers.TryAddWithoutValidation(CopyProtocol.Header, gateway);
         AddOrigin(httpContext, proxyRequest);
         proxyRequest.SetShardKey(key);
+        proxyRequest.Options.Set(Option, this);
+        PrefersHttp2 = CallerProtocol.IsHttp2OrLater(httpContext.Request)
+            && !HttpMethods.IsConnect(httpContext.Request.Method);
+        IsGrpc = CallerProtocol.IsGrpc(httpContext.Request);
+        if (PrefersHttp2)
+            proxyRequest.Version = HttpVersion.Version20;
     }
 
     public override async ValueTask<bool> TransformResponseAsync(
         HttpContext httpContext, HttpResponseMessage? proxyResponse, CancellationToken cancellationToken)
     {
+        Wait?.End();
+        if (IsGrpc && proxyResponse?.StatusCode == HttpStatusCode.MisdirectedRequest)
+        {
+            await GatewayProblems.MovedAsync(httpContext, key).ConfigureAwait(false);
+            return false;
+        }
         var hasBody = await base.TransformResponseAsync(httpContext, proxyResponse, cancellationToken)
             .ConfigureAwait(false);
         if (proxyResponse is null)
@@ -51,9 +82,8 @@ internal sealed class OwnerRequest(string key, string? gateway = null) : HttpTra
         headers.Remove(CopyProtocol.SharingHeader);
         if (proxyResponse.Headers.NonValidated.TryGetValues(HeaderNames.Connection, out var connection))
             HopHeaders.RemoveNamed(headers, connection.ToString());
-        // YARP would hold the headers back until the first event.
-        if (EventStream.Is(proxyResponse))
-            await httpContext.Response.Body.FlushAsync(cancellationToken).ConfigureAwait(false);
+        if (StreamedResponse.Is(httpContext, proxyResponse))
+            await StreamedResponse.BeginAsync(httpContext, proxyResponse, cancellationToken).ConfigureAwait(false);
         return hasBody;
     }
 

@@ -9,6 +9,8 @@ internal sealed class InstanceStanding(TimeProvider time)
     /// <summary>Requests that were taken and not answered.</summary>
     public InstanceBreaker Hangs { get; } = new(time);
 
+    public Http2Probe Http2 { get; } = new();
+
     public bool IsGood => !Refuses.IsOpen && !Hangs.IsOpen;
 
     public void Answered()

@@ -1,5 +1,6 @@
 using Divvy.Client.Routing;
 using Divvy.Configuration;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
@@ -38,6 +39,8 @@ public static class ShardGatewayServiceCollectionExtensions
             .ValidateOnStart();
         services.TryAddEnumerable(
             ServiceDescriptor.Singleton<IValidateOptions<ShardGatewayOptions>, ShardGatewayOptionsValidator>());
+        services.AddOptions<KestrelServerOptions>().PostConfigure<IOptionsMonitor<ShardGatewayOptions>>(
+            (kestrel, gateways) => HeaderLimits.Apply(gateways.Get(space), kestrel.Limits));
         services.AddKeyedSingleton(space, (provider, _) => new ShardGateway(
             provider.GetRequiredKeyedService<ShardRouter>(space),
             provider.GetRequiredService<IOptionsMonitor<ShardGatewayOptions>>().Get(space),

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text.Json;
 using Divvy.Cli.Gateways;
 using Divvy.Commands.Output;
@@ -43,6 +44,29 @@ public sealed class GatewayCommandTests
 
         gateway.Terminate();
         (await gateway.WaitForExitAsync()).ShouldBe(0, gateway.Tail());
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task Flags_SetLimitsAndWarnIfTheyHaveNoEffect()
+    {
+        using var authority = new TestAuthority();
+        var port = FreePort.Probe();
+        await using var gateway = DivvyProcess.Start(
+            new Dictionary<string, string?> { ["Divvy__Gateway__CacheEntries"] = "5" },
+            "gateway", "--server", $"127.0.0.1:{FreePort.Probe()}", "--key", "/{key}", "--listen", $"{port}", "--http", $"{FreePort.Probe()}",
+            "--cache", "off", "--cache-ttl", "5s", "--strict-roles", "--cacert", authority.Files("any").Authority,
+            "--max-header-bytes", "2000", "--max-header-count", "5", "--max-requests", "1", "--deadline", "100ms");
+        await gateway.WaitForLineAsync(line => line.Contains("gateway of default"), "the gateway is there");
+        foreach (var unused in new[] { "CacheTtl (--cache-ttl)", "CacheEntries (--cache-entries)", "--strict-roles", "--cacert" })
+            await Eventually.Until(() => gateway.Lines.Any(line => line.Contains($"{unused} has no effect")), $"a warning of {unused}");
+        using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
+
+        (await http.GetAsync($"/{new string('k', 3_000)}")).StatusCode.ShouldBe(HttpStatusCode.RequestUriTooLong);
+        (await (await http.GetAsync("/k")).Content.ReadAsStringAsync()).ShouldContain("Deadline (--deadline)");
+        for (var i = 0; i < 5; i++)
+            http.DefaultRequestHeaders.Add($"X-{i}", "1");
+        (await http.GetAsync("/k")).StatusCode.ShouldBe(HttpStatusCode.RequestHeaderFieldsTooLarge);
     }
 
     [Theory]

@@ -1,0 +1,72 @@
+using System.Net;
+using Divvy.Client.AspNetCore;
+using Divvy.Client.Hosting;
+using Divvy.Client.Routing;
+using Divvy.Rpc.Listening;
+using Divvy.TestKit;
+using Divvy.TestKit.Clusters;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.DependencyInjection;
+using Yarp.ReverseProxy.Forwarder;
+
+namespace Divvy.Gateway.Tests.Cluster;
+
+/// <summary>One instance behind a gateway that supports HTTP/1.1 and HTTP/2, and whose clock the test advances.</summary>
+internal sealed class DualCluster() : LocalCluster(Space)
+{
+    private const string Space = "dual";
+
+    public ManualTimeProvider Time { get; } = new();
+
+    public ShardGatewayOptions Options { get; } = new() { Cache = CacheMode.Off };
+
+    public HttpProtocols OwnerProtocols { get; init; } = HttpProtocols.Http1AndHttp2;
+
+    public Action<KestrelServerOptions> GatewayServer { get; init; } = _ => { };
+
+    public HttpClient Http { get; private set; } = null!;
+
+    /// <param name="handler">Serves <c>/KEY</c>.</param>
+    public async Task StartAsync(RequestDelegate handler)
+    {
+        await StartServerAsync();
+        await CreateNamespaceAsync(1);
+        var endPoint = new IPEndPoint(IPAddress.Loopback, FreePort.Probe());
+        var owner = TestInstance.CreateBuilder<NoState>(Space, "owner", Address, options => options.Address = new($"http://{endPoint}"));
+        if (OwnerProtocols == HttpProtocols.Http1AndHttp2)
+            owner.WebHost.ListenDual(endPoint);
+        else
+            owner.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(endPoint, port => port.Protocols = OwnerProtocols));
+        owner.WebHost.ConfigureKestrel(kestrel => kestrel.Limits.MinRequestBodyDataRate = null);
+        await RunAsync(owner, app =>
+        {
+            app.UseWebSockets();
+            app.Map("/{key}", handler).RequireShard("key");
+        });
+
+        var builder = TestApplication.CreateBuilder();
+        builder.WebHost.ListenDual(new IPEndPoint(IPAddress.Loopback, 0)).ConfigureKestrel(GatewayServer);
+        builder.Services.AddShardGateway(Space, configureRouter: router => router.Servers = [Address]);
+        builder.Services.AddKeyedSingleton(Space, (provider, _) => new ShardGateway(
+            provider.GetRequiredKeyedService<ShardRouter>(Space), Options, provider.GetRequiredService<IHttpForwarder>(), Time));
+        var gateway = await RunAsync(builder, app => app.MapShardGateway("/{key}", ShardKey.Route("key")));
+        var router = gateway.Services.GetRequiredService<ShardRouter>();
+        await Eventually.Until(() => router.Find("k") is { Address: not null, IsActivating: false }, "an owner");
+        Http = Own(new HttpClient { BaseAddress = new Uri(gateway.Urls.First()), Timeout = Eventually.Patience });
+    }
+
+    /// <summary>Returns when the response's headers have arrived.</summary>
+    public Task<HttpResponseMessage> SendAsync(string key, int version, HttpContent? body = null) => Http.SendAsync(
+        new HttpRequestMessage(body is null ? HttpMethod.Get : HttpMethod.Post, $"/{key}")
+        {
+            Version = version == 2 ? HttpVersion.Version20 : HttpVersion.Version11,
+            VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+            Content = body,
+        },
+        HttpCompletionOption.ResponseHeadersRead);
+
+    private sealed class NoState : IShardHandler;
+}

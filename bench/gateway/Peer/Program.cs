@@ -1,5 +1,6 @@
 // What suite.py measures gateways with:
-//   gateway-peer instance PORT SERVER   an instance of namespace "bench" that answers 1 KB to GET /kb/{key}
+//   gateway-peer instance PORT SERVER   an instance of namespace "bench" that answers 1 KB to GET /kb/{key},
+//                                       and holds an idle stream of events for GET /kb/{key}/events
 //   gateway-peer yarp PORT TARGET       YARP as its documentation sets it up, one route and one destination
 using System.Globalization;
 using Microsoft.AspNetCore.Builder;
@@ -31,6 +32,12 @@ app.MapGet("/kb/{key}", context =>
     context.Response.ContentType = "text/plain";
     context.Response.ContentLength = body.Length;
     return context.Response.Body.WriteAsync(body).AsTask();
+});
+app.MapGet("/kb/{key}/events", async context =>
+{
+    context.Response.ContentType = "text/event-stream";
+    await context.Response.Body.FlushAsync();
+    await Task.Delay(Timeout.Infinite, context.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 });
 app.Run();
 

@@ -45,6 +45,7 @@ internal sealed class DualCluster() : LocalCluster(Space)
         {
             app.UseWebSockets();
             app.Map("/{key}", handler).RequireShard("key");
+            app.MapPost("/warm", () => "");
         });
 
         var builder = TestApplication.CreateBuilder();
@@ -56,6 +57,8 @@ internal sealed class DualCluster() : LocalCluster(Space)
         var router = gateway.Services.GetRequiredService<ShardRouter>();
         await Eventually.Until(() => router.Find("k") is { Address: not null, IsActivating: false }, "an owner");
         Http = Own(new HttpClient { BaseAddress = new Uri(gateway.Urls.First()), Timeout = Eventually.Patience });
+        // On a busy machine, the first connection can time out, and its retry waits for the clock.
+        await Eventually.Until(WarmUpAsync, "a response through the gateway");
     }
 
     /// <summary>Returns when the response's headers have arrived.</summary>
@@ -67,6 +70,15 @@ internal sealed class DualCluster() : LocalCluster(Space)
             Content = body,
         },
         HttpCompletionOption.ResponseHeadersRead);
+
+    private async Task<bool> WarmUpAsync()
+    {
+        var sent = SendAsync("warm", 2, new StringContent(""));
+        while (await Task.WhenAny(sent, Task.Delay(100)) != sent)
+            Time.Advance(TimeSpan.FromMilliseconds(100));
+        using var response = await sent;
+        return response.IsSuccessStatusCode;
+    }
 
     private sealed class NoState : IShardHandler;
 }

@@ -134,7 +134,9 @@ public sealed class LimitTests
     {
         await using var cluster = new DualCluster { OwnerProtocols = protocols };
         await cluster.StartAsync(context => Script.RespondAsync(context, "421"));
-        var body = new IdleContent(Task.CompletedTask) { Headers = { ContentType = new("application/grpc") } };
+        // As from a gRPC client. With a length, or if it were empty, the gateway would retry.
+        var body = GrpcBody();
+        body.Headers.ContentLength = null;
 
         using var response = await cluster.SendAsync("k", 2, body);
 

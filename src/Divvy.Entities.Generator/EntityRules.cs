@@ -62,11 +62,13 @@ internal static class EntityRules
             yield return Report(invalidTrait, type, mistake);
         if (LacksInitialState(entity))
         {
+            var state = entity.State!.ToDisplayString(SymbolDisplayFormat.MinimallyQualifiedFormat);
+            var value = entity.State is IArrayTypeSymbol ? "[]" : "new(...)";
             yield return Report(
                 unsupportedClass,
                 type,
-                $"an entity, because {entity.State!.Name} has no constructor without parameters: pass its initial"
-                    + $" value, as in {type.Name}() : Entity<{entity.State.Name}>(() => new(...))");
+                $"an entity, because {state} has no constructor without parameters: pass its initial"
+                    + $" value, as in {type.Name}() : Entity<{state}>(() => {value})");
         }
 
         foreach (var method in entity.Own.SelectMany(own => own.GetMembers()).OfType<IMethodSymbol>())

@@ -76,6 +76,7 @@ internal sealed record LeaseKeyPlan(
             return free.FindAll(one => StreamArn.AreSame(one.Stream.Source, source));
         if (original is not null)
             return free.FindAll(one => one.Name.Name == original);
+        free.RemoveAll(static one => one.Stream.DisprovesPlainLeases);
         // Those versions also left plain leases behind when a stream got others: a new stream must not inherit them.
         if (free.Count > 0 && free.Count < found.Count && plain.TrueForAll(static lease => lease.StreamEpoch is null))
         {

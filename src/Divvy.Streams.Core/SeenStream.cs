@@ -11,6 +11,9 @@ internal sealed record SeenStream(StreamIdentity Given, IReadOnlyList<StreamShar
     /// <summary>Its ARN, or its name if the service did not describe it.</summary>
     public string Source { get; init; } = Given.Name;
 
+    /// <summary>Whether it lacks a record that a lease with a plain key names as its checkpoint.</summary>
+    public bool DisprovesPlainLeases { get; init; }
+
     /// <summary>Whether nothing says that these leases are of another stream.</summary>
     public bool Fits(IReadOnlyList<StreamLease> leases) =>
         !IsOlderThan(leases) && FormerStream.Find(Shards, leases, Epoch).Leases.Count == 0;

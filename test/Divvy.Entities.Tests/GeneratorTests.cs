@@ -20,6 +20,7 @@ public sealed class GeneratorTests
     ];
 
     [Theory]
+    [InlineData("DIVVY001", "A() : Entity<string[]>(() => [])", "public class A : Entity<string[]> { }")]
     [InlineData("DIVVY001", "is generic", "public class A<T> : Entity { }")]
     [InlineData("DIVVY001", "neither public nor internal", "public class B { private class A : Entity { } }")]
     [InlineData("DIVVY001", "exactly one public constructor", "public class A : Entity { private A() { } }")]

@@ -81,11 +81,14 @@ internal sealed class ConsumerApplication
         }
     }
 
-    /// <summary>Either keeps the workers, or deploys the first streams again, or all that were ever read.</summary>
+    /// <summary>Either keeps the workers, or deploys the first streams again, or all that were ever read, or starts a
+    /// single worker with one more stream.</summary>
     public void DeployLast()
     {
-        if (random.Chance(0.6))
+        if (random.Chance(0.5))
             Deploy(random.Chance(0.5) ? firstStreams : WithDistinctNames(everRead));
+        else if (random.Chance(0.5))
+            StartCanary();
     }
 
     /// <summary>Restarts a worker if none is left, as an orchestrator would.</summary>
@@ -134,6 +137,14 @@ internal sealed class ConsumerApplication
             _ = node.StopAsync();
         foreach (var _ in old)
             AddWorker();
+    }
+
+    private void StartCanary()
+    {
+        Streams = WithDistinctNames([.. Streams, random.Pick(existing).Name]);
+        Report.Count("canaries");
+        world.Trace.Add(TraceKind.Phase, Name, $"one worker reads {string.Join(", ", Streams)}");
+        Start($"worker-{nodes.Count}");
     }
 
     private List<string> DrawStreams()

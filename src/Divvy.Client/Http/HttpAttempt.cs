@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using Divvy.Client.Requests;
 using Divvy.Client.Routing;
 using Divvy.Core.Routing;
 
@@ -15,11 +16,11 @@ internal static class HttpAttempt
         method == HttpMethod.Get || method == HttpMethod.Head || method == HttpMethod.Put
         || method == HttpMethod.Delete || method == HttpMethod.Options || method == HttpMethod.Trace;
 
-    /// <summary>421 says that the request was not for this instance (RFC 9110, 15.5.20). A 503 counts only if a shard
-    /// host says whether anything was executed; an application's own is its response.</summary>
+    /// <summary>421 says that the request was not for this instance (RFC 9110, 15.5.20), unless an endpoint has run
+    /// and returned it. A 503 counts only if a shard host says whether anything was executed.</summary>
     public static AttemptOutcome OutcomeOf(HttpResponseMessage response) => response.StatusCode switch
     {
-        HttpStatusCode.MisdirectedRequest => AttemptOutcome.Misdirected,
+        HttpStatusCode.MisdirectedRequest when !MisdirectedMark.IsOfEndpoint(response) => AttemptOutcome.Misdirected,
         HttpStatusCode.ServiceUnavailable when response.Headers.TryGetValues(ShardHeaders.NotExecuted, out var said) =>
             said.FirstOrDefault() == "1" ? AttemptOutcome.NotExecuted : AttemptOutcome.Interrupted,
         _ => AttemptOutcome.Completed,

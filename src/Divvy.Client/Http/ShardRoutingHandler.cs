@@ -43,6 +43,9 @@ public sealed class ShardRoutingHandler : DelegatingHandler
     /// <summary>False for a gateway, whose inner handler limits how long an owner can be silent.</summary>
     internal bool DeadlineEndsAttempts { get; init; } = true;
 
+    /// <summary>Tells a gateway the route of each attempt.</summary>
+    internal Action<HttpRequestMessage, UsedRoute>? Attempting { get; init; }
+
     /// <exception cref="ShardDeadlineException">No attempt succeeded before the deadline. The message names the shard,
     /// and the inner exception is from the last attempt.</exception>
     protected override Task<HttpResponseMessage> SendAsync(
@@ -131,6 +134,7 @@ public sealed class ShardRoutingHandler : DelegatingHandler
         try
         {
             routed.Direct(entry, instance);
+            Attempting?.Invoke(request, new UsedRoute(router, entry));
             var response = await base.SendAsync(request, enough?.Token ?? late).ConfigureAwait(false);
             if (!isLast && HttpAttempt.OutcomeOf(response) is var outcome && routed.MayRetry(outcome))
             {

@@ -17,6 +17,18 @@ internal static class GrpcCall
     public static bool NeedsHttp2(HttpRequest request) =>
         Is(request) && !request.ContentType!.StartsWith($"{ContentType}-web", StringComparison.OrdinalIgnoreCase);
 
+    /// <summary>Ends a call whose response has started with UNAVAILABLE, once its handler returns. False: it is no gRPC
+    /// call with trailers, or they have been sent.</summary>
+    public static bool TryInterrupt(HttpContext context, string detail)
+    {
+        if (!NeedsHttp2(context.Request) || !context.Response.HasStarted
+            || context.Features.Get<IHttpResponseTrailersFeature>()?.Trailers is not { IsReadOnly: false } trailers)
+            return false;
+        trailers.Clear();
+        SetStatus(context, RpcStatusCode.Unavailable, detail);
+        return true;
+    }
+
     /// <summary>Sets or replaces the status of a call whose response has not been completed.</summary>
     public static void SetStatus(HttpContext context, RpcStatusCode status, string detail)
     {

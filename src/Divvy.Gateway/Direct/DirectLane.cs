@@ -55,7 +55,7 @@ internal sealed class DirectLane : IDisposable
             connection.Wait = wait;
             connection.Request.ResetWrittenCount();
             RequestHead.Write(context, key, target.ShardLines, router.Credential, connection.Request);
-            outcome = await connection.ExchangeAsync(context).ConfigureAwait(false);
+            outcome = await connection.ExchangeAsync(context, new UsedRoute(router, route)).ConfigureAwait(false);
         }
         finally
         {

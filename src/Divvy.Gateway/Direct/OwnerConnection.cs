@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Net.Sockets;
 using Divvy.Client.AspNetCore.Streaming;
+using Divvy.Client.Routing;
 using Divvy.Core.Routing;
 using Divvy.Gateway.Headers;
 using Divvy.Gateway.Instances;
@@ -42,7 +43,7 @@ internal sealed class OwnerConnection(Socket socket, Action<OwnerConnection>? de
 
     /// <summary>Sends <see cref="Request"/> and gives its response to the caller. If the caller leaves, the connection
     /// is closed, which cancels the request at the owner.</summary>
-    public async ValueTask<DirectOutcome> ExchangeAsync(HttpContext context)
+    public async ValueTask<DirectOutcome> ExchangeAsync(HttpContext context, UsedRoute? route = null)
     {
         var aborted = context.RequestAborted;
         var outcome = DirectOutcome.NotAnswered;
@@ -58,6 +59,8 @@ internal sealed class OwnerConnection(Socket socket, Action<OwnerConnection>? de
                     using var relayed = head.ContentLength is null && EventStream.Is(context.Response.ContentType)
                         ? RelayedStream.Of(context)
                         : null;
+                    if (route is { } used)
+                        relayed?.Follow(used);
                     if (!await CopyBodyAsync(context).ConfigureAwait(false))
                         context.Abort();
                     else if (head.IsKeptAlive && begin == end && !IsEndedByClose(context))

@@ -58,13 +58,22 @@ internal sealed class OwnerForwarder(
     public async Task DeliverAsync(HttpContext context, string key, HttpResponseMessage response)
     {
         using var received = new HttpMessageInvoker(new ReceivedHandler(response));
-        await ForwardAsync(context, received, new OwnerRequest(key)).ConfigureAwait(false);
+        var request = new OwnerRequest(key);
+        if (response.RequestMessage is { } sent && OwnerRequest.Of(sent).Route is { } route)
+            request.Take(route);
+        await ForwardAsync(context, received, request).ConfigureAwait(false);
     }
 
     private async ValueTask<bool> ForwardAsync(HttpContext context, HttpMessageInvoker sender, OwnerRequest request)
     {
-        using var relayed = RelayedStream.Of(context);
-        var error = await forwarder.SendAsync(context, OwnerRequest.AnyOwner, sender, Streaming, request)
+        // Not disposed: it has no timer.
+        var forwarding = CallerProtocol.IsGrpc(context.Request) ? new CancellationTokenSource() : null;
+        using var relayed = RelayedStream.Of(context, forwarding);
+        request.Relayed = relayed;
+        if (request.Route is { } taken)
+            relayed.Follow(taken);
+        var error = await forwarder
+            .SendAsync(context, OwnerRequest.AnyOwner, sender, Streaming, request, forwarding?.Token ?? default)
             .ConfigureAwait(false);
         if (error == ForwarderError.None)
             return true;

@@ -39,6 +39,7 @@ internal static class OwnerInvoker
             {
                 CountsFailures = false,
                 DeadlineEndsAttempts = false,
+                Attempting = static (request, route) => OwnerRequest.Of(request).Take(route),
                 InnerHandler = new InstanceGuard(router, limits, instances, time) { InnerHandler = Sockets() },
             },
         });

@@ -1,7 +1,9 @@
 using System.Net;
 using Divvy.Client.AspNetCore.Forwarding;
+using Divvy.Client.AspNetCore.Streaming;
 using Divvy.Client.Http;
 using Divvy.Client.Requests;
+using Divvy.Client.Routing;
 using Divvy.Gateway.Headers;
 using Divvy.Gateway.Instances;
 using Divvy.Gateway.Problems;
@@ -30,10 +32,22 @@ internal sealed class OwnerRequest(string key, string? gateway = null) : HttpTra
 
     public bool IsGrpc { get; private set; }
 
+    /// <summary>Null for a load of the cache, whose response is relayed later.</summary>
+    public RelayedStream? Relayed { get; set; }
+
+    /// <summary>The route of the last attempt.</summary>
+    public UsedRoute? Route { get; private set; }
+
     /// <summary>Returns the transformer that has made a request.</summary>
     public static OwnerRequest Of(HttpRequestMessage request) => request.Options.TryGetValue(Option, out var maker)
         ? maker
         : throw new InvalidOperationException("The request was not made by the gateway.");
+
+    public void Take(UsedRoute route)
+    {
+        Route = route;
+        Relayed?.Follow(route);
+    }
 
     public override async ValueTask TransformRequestAsync(
         HttpContext httpContext,
@@ -67,7 +81,8 @@ internal sealed class OwnerRequest(string key, string? gateway = null) : HttpTra
         HttpContext httpContext, HttpResponseMessage? proxyResponse, CancellationToken cancellationToken)
     {
         Wait?.End();
-        if (IsGrpc && proxyResponse?.StatusCode == HttpStatusCode.MisdirectedRequest)
+        if (IsGrpc && proxyResponse is not null
+            && HttpAttempt.OutcomeOf(proxyResponse) == AttemptOutcome.Misdirected)
         {
             await GatewayProblems.MovedAsync(httpContext, key).ConfigureAwait(false);
             return false;

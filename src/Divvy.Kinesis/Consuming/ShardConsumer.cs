@@ -203,6 +203,8 @@ internal sealed class ShardConsumer
         var succeeded = await CallAsync(
             nameof(IRecordProcessor.InitializeAsync),
             token => (processor = processors()).InitializeAsync(start, token)).ConfigureAwait(false);
+        if (!IsLost)
+            (leases as IInitializationObserver)?.Observe(succeeded);
         if (succeeded)
             machine.Initialized();
         else

@@ -22,6 +22,16 @@ public static class LeaseStores
         StreamConsumerOptions options, IKinesisClient kinesis, TimeProvider time, ILoggerFactory loggers)
     {
         ArgumentNullException.ThrowIfNull(options);
+        return new RejoiningLeaseStore(
+            () => CreateOnce(options, kinesis, time, loggers),
+            options.WorkerId,
+            time,
+            loggers.CreateLogger<StreamWorker>().Escaped());
+    }
+
+    private static OpenedLeaseStore CreateOnce(
+        StreamConsumerOptions options, IKinesisClient kinesis, TimeProvider time, ILoggerFactory loggers)
+    {
         switch (options.LeaseStore)
         {
             case LeaseStoreKind.Table:

@@ -44,7 +44,7 @@ internal sealed partial class KeySurvey(
         if (!streams.Any(stream => stream.IsUnidentified) && leases.All(lease => keys.StreamOf(lease.Key) is not null)
             && await ConfirmAsync(keys, leases, cancellationToken).ConfigureAwait(false) is { } confirmed)
             return new LeaseKeyPlan(confirmed, []);
-        var seen = await SeeAllAsync(cancellationToken).ConfigureAwait(false);
+        var seen = await SeeAllAsync(leases, cancellationToken).ConfigureAwait(false);
         var plan = LeaseKeyPlan.Of(seen, leases, format, original);
         var refusal = plan.Refusal ?? (seen.Count < streams.Count ? DoubtAboutPlainKeys(seen, leases, plan) : null);
         return refusal is null ? plan : throw new LeaseStoreException($"application {application}: {refusal}");
@@ -86,7 +86,8 @@ internal sealed partial class KeySurvey(
         keys = keys with { PlainSource = seen.Source };
         var isInDoubt = leases.Any(static lease => lease.Source is not null)
             ? leases.Any(keys.IsTaken)
-            : seen.WasCreatedApartFrom(leases);
+            : seen.WasCreatedApartFrom(leases)
+                || await DisprovesAsync(seen, leases, cancellationToken).ConfigureAwait(false);
         return isInDoubt ? null : keys;
     }
 
@@ -106,7 +107,8 @@ internal sealed partial class KeySurvey(
         };
     }
 
-    private async Task<List<SeenStream>> SeeAllAsync(CancellationToken cancellationToken)
+    private async Task<List<SeenStream>> SeeAllAsync(
+        IReadOnlyList<StreamLease> leases, CancellationToken cancellationToken)
     {
         List<SeenStream> seen = [];
         List<(string Stream, KinesisException Failure)> failed = [];
@@ -114,7 +116,7 @@ internal sealed partial class KeySurvey(
         {
             try
             {
-                seen.Add(await SeeAsync(stream, cancellationToken).ConfigureAwait(false));
+                seen.Add(await SeeAsync(stream, leases, cancellationToken).ConfigureAwait(false));
             }
             catch (KinesisException failure)
             {
@@ -129,14 +131,21 @@ internal sealed partial class KeySurvey(
         return seen;
     }
 
-    private async Task<SeenStream> SeeAsync(StreamIdentity stream, CancellationToken cancellationToken)
+    private async Task<SeenStream> SeeAsync(
+        StreamIdentity stream, IReadOnlyList<StreamLease> leases, CancellationToken cancellationToken)
     {
         if (stream.IsUnidentified && source is IKinesisClient kinesis)
             stream = await IdentifyAsync(kinesis, stream.Name, cancellationToken).ConfigureAwait(false);
         var described = await DescribeAsync(stream, cancellationToken).ConfigureAwait(false);
         var shards = await source.ListShardsAsync(stream.Name, cancellationToken).ConfigureAwait(false);
-        return described with { Shards = shards };
+        var isDisproved = await DisprovesAsync(described, leases, cancellationToken).ConfigureAwait(false);
+        return described with { Shards = shards, DisprovesPlainLeases = isDisproved };
     }
+
+    private async Task<bool> DisprovesAsync(
+        SeenStream stream, IReadOnlyList<StreamLease> leases, CancellationToken cancellationToken) =>
+        source is IKinesisClient kinesis
+        && await CheckpointProbe.IsDisprovedAsync(kinesis, stream, leases, cancellationToken).ConfigureAwait(false);
 
     /// <summary>The plain leases may be those of a stream that was left out.</summary>
     private string? DoubtAboutPlainKeys(List<SeenStream> seen, IReadOnlyList<StreamLease> leases, LeaseKeyPlan plan)

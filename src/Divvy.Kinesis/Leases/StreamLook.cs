@@ -15,7 +15,8 @@ internal sealed record StreamLook(
 {
     private long? latestMs;
 
-    /// <summary>The service's time before the shards were listed, in Unix milliseconds.</summary>
+    /// <summary>The service's time before the shards were listed, in Unix milliseconds. For a stream that has had no
+    /// leases yet, it is the time of the worker's first look at any stream.</summary>
     public long AtMs { get; init; }
 
     /// <summary>The number of leases that an earlier stream of this name has under other keys. They do not stand in the

@@ -29,6 +29,12 @@ internal sealed partial class StreamWatcher(
 
     private readonly ConcurrentDictionary<string, (long? Epoch, long AskedAt)> epochs = new(StringComparer.Ordinal);
 
+    /// <summary>The streams that were seen with leases.</summary>
+    private readonly ConcurrentDictionary<string, bool> begun = new(StringComparer.Ordinal);
+
+    private readonly Lock gate = new();
+    private DateTimeOffset? firstLook;
+
     /// <summary>When the stream was created, as far as is known without asking.</summary>
     public long? EpochOf(string stream) => epochs.GetValueOrDefault(stream).Epoch;
 
@@ -98,13 +104,23 @@ internal sealed partial class StreamWatcher(
         var leases = all.Where(lease => keys.StreamOf(lease.Key) == stream).ToList();
         var former = FormerStream.Find(shards, leases, epoch);
         var clockOffset = (source as IKinesisClient)?.ClockOffset ?? TimeSpan.Zero;
-        var atMs = (listedAt + clockOffset).ToUnixTimeMilliseconds();
+        if (leases.Count > 0)
+            begun[stream.Name] = true;
+        // A stream that appears later must not lose what was written before this worker found it.
+        var start = begun.ContainsKey(stream.Name) ? listedAt : FirstLook(listedAt);
+        var atMs = (start + clockOffset).ToUnixTimeMilliseconds();
         var look = new StreamLook(shards, leases, epoch, former.Leases)
         {
             AtMs = atMs,
             Predecessors = all.Count(lease => keys.IsOfPredecessor(stream, lease)),
         };
         return (look, former.IsCertain);
+    }
+
+    private DateTimeOffset FirstLook(DateTimeOffset now)
+    {
+        lock (gate)
+            return firstLook ??= now;
     }
 
     private async Task<long?> EpochAsync(string stream, TimeSpan age, CancellationToken cancellationToken)

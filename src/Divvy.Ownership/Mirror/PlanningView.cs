@@ -51,7 +51,7 @@ internal static class PlanningView
             ],
             Shards = shards.DrainToImmutable(),
         };
-        return LeaseCapCapacities.Apply(input, space);
+        return LeaseCapCapacities.Apply(StreamReaders.Apply(input, space), space);
     }
 
     /// <summary>The shards of the layout that have no record. One whose record cannot be read is not missing; of a

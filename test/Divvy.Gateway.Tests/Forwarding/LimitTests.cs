@@ -132,13 +132,13 @@ public sealed class LimitTests
     [InlineData(HttpProtocols.Http2, "has moved")]
     public async Task GrpcCall_ThatCannotBeDelivered_IsUnavailableWithTheReason(HttpProtocols protocols, string reason)
     {
-        await using var cluster = new DualCluster { OwnerProtocols = protocols };
-        await cluster.StartAsync(context => Script.RespondAsync(context, "421"));
+        await using var cluster = new DualCluster { OwnerProtocols = protocols, Unwatched = context => Script.RespondAsync(context, "421") };
+        await cluster.StartAsync(HoldAsync);
         // As from a gRPC client. With a length, or if it were empty, the gateway would retry.
         var body = GrpcBody();
         body.Headers.ContentLength = null;
 
-        using var response = await cluster.SendAsync("k", 2, body);
+        using var response = await cluster.SendAsync("unwatched", 2, body);
 
         response.Headers.GetValues("grpc-status").ShouldBe(["14"]);
         Uri.UnescapeDataString(response.Headers.GetValues("grpc-message").Single()).ShouldContain(reason);

@@ -1,6 +1,7 @@
 using Divvy.Core.Streams;
 using Divvy.Streams.Kinesis;
 using Divvy.Streams.Leases;
+using Divvy.TestKit;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Divvy.Streams.Tests.Leases;
@@ -43,6 +44,21 @@ public sealed class StreamWatcherTests
         var failure = await Should.ThrowAsync<LeaseStoreException>(LookAsync(new Source(), new LeaseKeys([orders], null), former));
 
         failure.Message.ShouldContain("deleted and re-created");
+    }
+
+    [Fact]
+    public async Task Look_StreamThatIsFoundLater_BeginsAtTheWorkersStart()
+    {
+        var time = new ManualTimeProvider();
+        var late = new StreamIdentity("returns", "7", orders.CreationEpoch);
+        var keys = new LeaseKeys([orders, late], null);
+        var watcher = new StreamWatcher(new Source(), RecreatedStreamAction.Refuse, "billing", TimeSpan.Zero, time, NullLogger.Instance);
+        var first = await watcher.LookAsync(orders, keys, _ => Task.FromResult<IReadOnlyList<StreamLease>>([]), default);
+        time.Advance(TimeSpan.FromSeconds(30));
+
+        var second = await watcher.LookAsync(late, keys, _ => Task.FromResult<IReadOnlyList<StreamLease>>([]), default);
+
+        second.LatestMs.ShouldBe(first.LatestMs);
     }
 
     private static Task<StreamLook> LookAsync(Source source, LeaseKeys keys, params StreamLease[] leases) =>

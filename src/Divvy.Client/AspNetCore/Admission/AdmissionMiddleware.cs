@@ -161,6 +161,7 @@ internal sealed class AdmissionMiddleware(ShardHost host, ShardRouter? router = 
             span.SetTag("key", key).SetTag("shard.id", admission.Shard.Value);
         RequestKey.Enter(host.Namespace, admission, key ?? headers.Key, headers.WrittenKey);
         context.Features.Set<IShardFeature>(new ShardFeature(admission));
+        MisdirectedMark.Admitted(context);
         ShardServices.Enter(context, host, admission, key);
         host.EnterScope(headers.Within, admission);
         var direct = context.Features.GetRequiredFeature<IHttpResponseBodyFeature>();
@@ -262,18 +263,17 @@ internal sealed class AdmissionMiddleware(ShardHost host, ShardRouter? router = 
 
     private async Task WithholdAsync(HttpContext context, ShardAdmission admission, bool wasExecuted)
     {
+        var detail = admission.IsOverdue
+            ? $"Shard {admission.Shard} is moving, and the request did not finish within MoveGracePeriod."
+            : $"Instance {host.InstanceId} lost shard {admission.Shard} while the request ran.";
         if (context.Response.HasStarted)
         {
-            new StreamControl(context).Abort();
+            if (!GrpcCall.TryInterrupt(context, detail))
+                context.Abort();
             return;
         }
         context.Response.Clear();
-        await ShardProblems.UnavailableAsync(
-            context, host,
-            admission.IsOverdue
-                ? $"Shard {admission.Shard} is moving, and the request did not finish within MoveGracePeriod."
-                : $"Instance {host.InstanceId} lost shard {admission.Shard} while the request ran.",
-            wasExecuted).ConfigureAwait(false);
+        await ShardProblems.UnavailableAsync(context, host, detail, wasExecuted).ConfigureAwait(false);
     }
 
     private void Stamp(IHeaderDictionary headers, ShardAdmission admission)

@@ -15,6 +15,10 @@ internal sealed class GatedPipeWriter(PipeWriter target, ShardAdmission admissio
 
     private byte[] held = [];
     private int count;
+    private volatile bool hasSentBytes;
+
+    /// <summary>Whether a part of the body has been flushed. Any thread can read it.</summary>
+    public bool HasSentBytes => hasSentBytes;
 
     public override bool CanGetUnflushedBytes => true;
 
@@ -48,6 +52,7 @@ internal sealed class GatedPipeWriter(PipeWriter target, ShardAdmission admissio
             return await target.FlushAsync(cancellationToken).ConfigureAwait(false);
         var result = await target.WriteAsync(held.AsMemory(0, count), cancellationToken).ConfigureAwait(false);
         count = 0;
+        hasSentBytes = true;
         return result;
     }
 

@@ -115,9 +115,10 @@ internal sealed class OwnerSearch(ShardHost host, ShardRouter router, AdmissionM
         var lane = router.LanesTo(target.Address).Requests;
         lane.NoteAttempt();
         target = target with { Cluster = router.Cluster, Credential = router.Credential };
+        UsedRoute? route = entry?.Address == target.Address ? new(router, entry) : null;
         var result = await door.Forwarder.SendAsync(
             search.Context, target, host.Options.AnswerTimeout,
-            response => IsForCaller(search, response, entry), lane.Abandoned).ConfigureAwait(false);
+            response => IsForCaller(search, response, entry), route, lane.Abandoned).ConfigureAwait(false);
         if (result.Outcome == AttemptOutcome.Completed)
         {
             lane.EarnRetries(wasRetry: search.Attempts > 1);

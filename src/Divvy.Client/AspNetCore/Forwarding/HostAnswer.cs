@@ -1,6 +1,6 @@
-using System.Net;
 using System.Net.Mime;
 using Divvy.Client.Http;
+using Divvy.Client.Routing;
 
 namespace Divvy.Client.AspNetCore.Forwarding;
 
@@ -9,7 +9,7 @@ internal static class HostAnswer
 {
     /// <summary>421 of a host: a problem document that names the instance.</summary>
     public static bool IsMisdirected(HttpResponseMessage response) =>
-        response.StatusCode == HttpStatusCode.MisdirectedRequest
+        HttpAttempt.OutcomeOf(response) == AttemptOutcome.Misdirected
         && response.Headers.Contains(ShardHeaders.Instance)
         && response.Content.Headers.ContentType?.MediaType == MediaTypeNames.Application.ProblemJson;
 }

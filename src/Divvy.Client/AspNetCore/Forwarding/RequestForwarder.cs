@@ -39,6 +39,7 @@ internal sealed class RequestForwarder(ShardHost host, bool usesTunnels = true)
     /// <param name="patience">How long the other side may be silent before its answer begins. What it streams from
     /// there on, and a body on its way there, take as long as they take.</param>
     /// <param name="isForCaller">Whether a response that may be a rejection is the caller's.</param>
+    /// <param name="route">The route to the target, if a router has chosen it.</param>
     /// <param name="abandoned">The other side has lost its session: a request that may run twice does not wait for its
     /// answer to begin.</param>
     public async Task<ForwardResult> SendAsync(
@@ -46,6 +47,7 @@ internal sealed class RequestForwarder(ShardHost host, bool usesTunnels = true)
         ForwardTarget target,
         TimeSpan patience,
         Func<HttpResponseMessage, bool> isForCaller,
+        UsedRoute? route = null,
         CancellationToken abandoned = default)
     {
         var arrival = RequestArrival.Of(context);
@@ -65,7 +67,9 @@ internal sealed class RequestForwarder(ShardHost host, bool usesTunnels = true)
         if (!RetryPolicy.MayRetry(AttemptOutcome.Abandoned, isIdempotent))
             abandoned = default;
         using var lost = abandoned.Register(() => silence.CancelSafely());
-        using var relayed = new RelayedStream(context, host.Time, host.Ended);
+        using var relayed = new RelayedStream(context, host.Time, silence, host.Ended);
+        if (route is { } used)
+            relayed.Follow(used);
         var responded = AttemptOutcome.Completed;
         var exchange = new ForwardExchange(target, host.Namespace, response =>
         {
@@ -91,8 +95,7 @@ internal sealed class RequestForwarder(ShardHost host, bool usesTunnels = true)
                 attempt.LendToken()).ConfigureAwait(false);
             if (context.RequestAborted.IsCancellationRequested || context.Response.HasStarted
                 || (error == ForwarderError.None && !exchange.IsRefused)
-                // The caller's body was too large, too slow or broken, and the status says which.
-                || error == ForwarderError.RequestBodyClient)
+                || IsCallersFault(context, error.Value))
                 return ForwardResult.Completed;
             var failure = ResetResponse(context, exchange);
             var (outcome, reason) = exchange.IsRefused ? (responded, "rejected it")
@@ -110,6 +113,12 @@ internal sealed class RequestForwarder(ShardHost host, bool usesTunnels = true)
             body.Rewind();
         }
     }
+
+    /// <summary>Whether the caller's body was too large, too slow or broken. The status says which. YARP also blames
+    /// the caller for a read that was cancelled because the owner's connection had failed.</summary>
+    private static bool IsCallersFault(HttpContext context, ForwarderError error) =>
+        error == ForwarderError.RequestBodyClient
+        && context.Features.Get<IForwarderErrorFeature>()?.Exception?.InnerException is not OperationCanceledException;
 
     /// <summary>Such a call has no response headers until its first message, which can take any time.</summary>
     private static bool IsGrpcStream(HttpContext context) =>

@@ -25,7 +25,7 @@ internal sealed class RequestWarmUp : IWarmUp
         (context.Request.Scheme, context.Request.Protocol) = (new Uri(address).Scheme, HttpProtocol.Http11);
         var target = new ForwardTarget(address, shard, default, default, IsHandOff: true);
         await new RequestForwarder(host, usesTunnels: false)
-            .SendAsync(context, target, host.Options.WarmUpTimeout, static _ => true, cancellationToken)
+            .SendAsync(context, target, host.Options.WarmUpTimeout, static _ => true, abandoned: cancellationToken)
             .ConfigureAwait(false);
     }
 }

@@ -1,4 +1,5 @@
 using System.IO.Pipelines;
+using Divvy.Client.AspNetCore.Admission;
 using Divvy.Client.Hosting;
 using Divvy.Client.Requests;
 using Divvy.Rpc;
@@ -25,6 +26,7 @@ internal sealed class DepartureWatch : IHttpRequestLifetimeFeature
     private readonly StreamControl control;
     private readonly WebSocketObserver? socket;
     private readonly PipeReader? messages;
+    private readonly GatedPipeWriter? body;
     private CancellationTokenSource? aborted;
     private CancellationToken? replaced;
     private CancellationTokenRegistration whenLeaving;
@@ -40,6 +42,7 @@ internal sealed class DepartureWatch : IHttpRequestLifetimeFeature
         (this.admission, this.time, control) = (admission, time, new StreamControl(context));
         socket = WebSocketObserver.Install(context, control);
         messages = GrpcCall.Is(context.Request) ? context.Request.BodyReader : null;
+        body = messages is null ? null : context.Response.BodyWriter as GatedPipeWriter;
         context.Features.Set<IHttpRequestLifetimeFeature>(this);
     }
 
@@ -123,7 +126,10 @@ internal sealed class DepartureWatch : IHttpRequestLifetimeFeature
                 Cancel();
             if (looks != EvictAtLook)
                 return;
-            control.Abort();
+            if (body?.HasSentBytes == true)
+                control.AbortAfterMessage();
+            else
+                control.Abort();
         }
         admission.Evict();
     }

@@ -27,6 +27,9 @@ internal readonly struct StreamControl(HttpContext context)
 
     public bool IsHub => endpoint?.Metadata.GetMetadata<HubMetadata>() is not null;
 
+    /// <summary>Whether the endpoint says which kind of gRPC method it is.</summary>
+    public bool IsKnownMethod => endpoint?.Metadata.GetMetadata<GrpcMethodMetadata>() is not null;
+
     public bool HasStarted => response.HasStarted;
 
     /// <summary>It can change until the response has started.</summary>
@@ -43,13 +46,16 @@ internal readonly struct StreamControl(HttpContext context)
     private bool IsEventStream =>
         response.Headers.ContentType.ToString().StartsWith("text/event-stream", StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>Ends the response without completing it, in a way after which clients reconnect.</summary>
-    public void Abort()
+    /// <summary>Ends the response without completing it.</summary>
+    public void Abort() => Lifetime?.Abort();
+
+    /// <summary>Ends a stream that has delivered a message, in a way after which clients reconnect. Before the first
+    /// message, grpc-go would take this code to mean that nothing has run, and would repeat the call silently.</summary>
+    public void AbortAfterMessage()
     {
-        // Before the headers, a client would take this code to mean that nothing has run.
-        if (Reset is not null && HasStarted)
+        if (Reset is not null)
             Reset.Reset(RefusedStream);
         else
-            Lifetime?.Abort();
+            Abort();
     }
 }

@@ -105,6 +105,7 @@ public sealed partial class DistributedLeaseStore : ILeaseStore
             await client.AddAsync([], new NewNamespace(options.LeaseDuration), cancellationToken).ConfigureAwait(false);
             await StartRetries.RunAsync(() => AddShardsAsync(cancellationToken), time, logger, cancellationToken)
                 .ConfigureAwait(false);
+            PublishStreams(started);
             await started.StartAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is ListedShardException or KinesisException or ShardHostException)
@@ -231,6 +232,14 @@ public sealed partial class DistributedLeaseStore : ILeaseStore
     {
         await keeper.FindKeysAsync(cancellationToken).ConfigureAwait(false);
         await keeper.SyncAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Tells the servers which streams this worker reads, including those that it cannot reach yet.</summary>
+    private void PublishStreams(ShardHost starting)
+    {
+        var readsPlainKeys = options.Keys.Plain is not null || options.OriginalStream is not null;
+        if (WorkerStreams.Publish(options.Streams, readsPlainKeys) is { } streams)
+            starting.Options.Labels[WorkerStreams.Label] = streams;
     }
 
     private async Task EndKeepingAsync()

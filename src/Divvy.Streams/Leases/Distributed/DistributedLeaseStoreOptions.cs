@@ -77,6 +77,9 @@ public sealed class DistributedLeaseStoreOptions
     /// <summary>The source of jitter, for the simulator. Null: the system's.</summary>
     internal Random? Dice { get; init; }
 
+    /// <summary>How long a handoff waits for the processor, as with a lease table.</summary>
+    internal TimeSpan HandoffTimeout { get; init; } = TimeSpan.FromSeconds(30);
+
     /// <summary>The cap on this worker's leases.</summary>
     internal WorkerCap Cap { get; init; } = WorkerCap.None;
 

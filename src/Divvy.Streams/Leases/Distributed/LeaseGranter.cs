@@ -68,8 +68,12 @@ internal sealed partial class LeaseGranter(
     public async ValueTask<HandOver?> PrepareDropAsync(ShardContext shard, CancellationToken cancellationToken)
     {
         foreign.TryRemove(shard.Shard.Value, out _);
-        if (held.TryGetValue(shard.Shard.Value, out var lease))
-            await YieldAsync(lease, shard.OwnershipEnded).ConfigureAwait(false);
+        if (!held.TryGetValue(shard.Shard.Value, out var lease))
+            return null;
+        // The host waits without a limit. Going on without the processor is safe, because its term ends first.
+        using var late = new SafeTimeout(options.HandoffTimeout, options.TimeProvider ?? TimeProvider.System);
+        using var forced = CancellationTokenSource.CreateLinkedTokenSource(late.Token, shard.OwnershipEnded);
+        await YieldAsync(lease, forced.Token).ConfigureAwait(false);
         return null;
     }
 
@@ -220,7 +224,7 @@ internal sealed partial class LeaseGranter(
     [LoggerMessage(
         Level = LogLevel.Warning,
         Message = "Shard {Shard} of namespace {Namespace} belongs to no stream of this worker: it is held and not"
-            + " processed")]
+            + " processed until a worker with its stream runs")]
     private partial void LogForeign(string shard, string @namespace);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Lease {Shard} moved away before it was started: {Reason}")]

@@ -57,7 +57,7 @@ internal sealed class Exchange
         StatesRequestLength = Kind == ExchangeKind.Plain && dice.Next(2) == 0;
         StatesResponseLength = Kind == ExchangeKind.Plain && dice.Next(2) == 0;
         ExpectsContinue = Kind == ExchangeKind.Plain && hasBody && dice.Next(4) == 0;
-        Status = Pick(dice, [200, 200, 200, 201, 404, 500, 503]);
+        Status = Pick(dice, [200, 200, 200, 201, 404, 421, 500, 503]);
         ContentType = Pick(dice, ["application/octet-stream", "application/x-ndjson", "text/event-stream"]);
         GrpcStatus = Pick(dice, [0, 0, 5, 9]);
         OwnerSendsHeadersFirst = dice.Next(2) == 0;

@@ -13,6 +13,7 @@ internal sealed class TestWorker : ILeaseHolder
         ImmutableSortedDictionary.Create<string, LeaseTerm>(StringComparer.Ordinal);
 
     private ImmutableList<string> story = [];
+    private ImmutableList<LeaseTerm> terms = [];
 
     public TestWorker(DistributedLeaseStoreOptions options, ServerChannels channels) =>
         Store = new DistributedLeaseStore(options, channels, loggers: null);
@@ -24,6 +25,9 @@ internal sealed class TestWorker : ILeaseHolder
 
     /// <summary>What is held, by shard.</summary>
     public IReadOnlyDictionary<string, LeaseTerm> Held => held;
+
+    /// <summary>The terms that have not ended, of all streams.</summary>
+    public IReadOnlyList<LeaseTerm> Terms => terms.RemoveAll(term => term.Ended.IsCancellationRequested);
 
     /// <summary>What happened: <c>granted s000</c>, <c>yield s000</c>, <c>lost s000</c>.</summary>
     public IReadOnlyList<string> Story => story;
@@ -61,6 +65,7 @@ internal sealed class TestWorker : ILeaseHolder
         lock (gate)
         {
             held = change(held);
+            terms = terms.Remove(term).Add(term);
             story = story.Add($"{what} {term.Shard}");
         }
     }

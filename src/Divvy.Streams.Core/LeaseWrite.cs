@@ -100,12 +100,6 @@ public sealed record LeaseWrite(LeasePurpose Purpose, StreamLease Before, Stream
         && row.PendingCheckpoint == After.PendingCheckpoint
         && (!GuardsCounter || row.Counter == After.Counter);
 
-    private static StreamLease Checkpointed(StreamLease row, Checkpoint checkpoint) => row with
-    {
-        Checkpoint = checkpoint,
-        PendingCheckpoint = null,
-        PendingState = [],
-        OwnerSwitchesSinceCheckpoint = 0,
-        Counter = row.Counter + 1,
-    };
+    private static StreamLease Checkpointed(StreamLease row, Checkpoint checkpoint) =>
+        row.WithCheckpoint(checkpoint) with { Counter = row.Counter + 1 };
 }

@@ -68,6 +68,15 @@ public sealed record StreamLease(string Key)
     /// <summary>Whether each holder would still start at the record that is then the newest.</summary>
     internal bool NeedsLatestTime => Checkpoint == Checkpoint.Latest && LatestMs is null;
 
+    /// <summary>Returns the lease with a new checkpoint. An announcement stays until a checkpoint reaches it.</summary>
+    internal StreamLease WithCheckpoint(Checkpoint checkpoint)
+    {
+        var next = this with { Checkpoint = checkpoint, OwnerSwitchesSinceCheckpoint = 0 };
+        return PendingCheckpoint is { IsRecord: true } announced && checkpoint.IsBefore(announced)
+            ? next
+            : next with { PendingCheckpoint = null, PendingState = [] };
+    }
+
     /// <summary>Returns the lease with this <see cref="LatestMs"/>, if it needs one.</summary>
     internal StreamLease WithLatestTime(long timeMs) => NeedsLatestTime ? this with { LatestMs = timeMs } : this;
 }

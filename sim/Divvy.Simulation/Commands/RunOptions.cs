@@ -10,7 +10,7 @@ internal sealed class RunOptions
 {
     private readonly Option<WorkloadKind?> workload = new("--workload")
     {
-        Description = "What to simulate: store, distributor, chains, restores, nodes, entities, databases, shapes, crashes or streams. Default: drawn from the seed.",
+        Description = "What to simulate: store, distributor, chains, restores, nodes, entities, databases, shapes, crashes, streams or consumers. Default: drawn from the seed.",
         CustomParser = ParseWorkload,
     };
 
@@ -118,7 +118,7 @@ internal sealed class RunOptions
                 return kind;
         }
 
-        result.AddError($"--workload {text}: must be store, distributor, chains, restores, nodes, entities, databases, shapes, crashes or streams");
+        result.AddError($"--workload {text}: must be store, distributor, chains, restores, nodes, entities, databases, shapes, crashes, streams or consumers");
         return null;
     }
 

@@ -27,7 +27,7 @@ internal enum ConsumerStep
     /// <summary>Sometimes throws.</summary>
     Throw,
 
-    /// <summary>Sometimes finishes some records, and names the next as the one that has failed.</summary>
+    /// <summary>Sometimes names a record as the one that has failed, and finishes none, as after a rollback.</summary>
     Blame,
 
     /// <summary>Returns without finishing its records if its token is cancelled.</summary>

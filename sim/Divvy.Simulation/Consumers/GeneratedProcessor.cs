@@ -101,7 +101,6 @@ internal sealed class GeneratedProcessor(ConsumerNode node, ConsumerApplication 
             case ConsumerStep.Throw when isMishap:
                 throw new TimeoutException("the database timed out");
             case ConsumerStep.Blame when isMishap:
-                Finish(batch.Records.Take(some));
                 throw new RecordFailedException(batch.Records[some], "the record is invalid");
         }
     }

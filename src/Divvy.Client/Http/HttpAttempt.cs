@@ -20,7 +20,7 @@ internal static class HttpAttempt
     /// and returned it. A 503 counts only if a shard host says whether anything was executed.</summary>
     public static AttemptOutcome OutcomeOf(HttpResponseMessage response) => response.StatusCode switch
     {
-        HttpStatusCode.MisdirectedRequest when !MisdirectedMark.IsOfEndpoint(response) => AttemptOutcome.Misdirected,
+        HttpStatusCode.MisdirectedRequest when !RejectionMark.IsOfEndpoint(response) => AttemptOutcome.Misdirected,
         HttpStatusCode.ServiceUnavailable when response.Headers.TryGetValues(ShardHeaders.NotExecuted, out var said) =>
             said.FirstOrDefault() == "1" ? AttemptOutcome.NotExecuted : AttemptOutcome.Interrupted,
         _ => AttemptOutcome.Completed,

@@ -136,8 +136,7 @@ internal static class ShardProblems
         if (GrpcRejection.TryWrite(context, status, detail))
             return Task.CompletedTask;
         context.Response.StatusCode = status;
-        if (status == StatusCodes.Status421MisdirectedRequest)
-            MisdirectedMark.Rejected(context);
+        RejectionMark.Rejected(context);
         var problem = new ProblemDetails { Status = status, Title = title, Detail = detail };
         return context.Response.WriteAsJsonAsync(
             problem, ProblemJson.Readable.ProblemDetails, ContentType, context.RequestAborted);

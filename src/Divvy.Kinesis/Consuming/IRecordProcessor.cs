@@ -20,7 +20,7 @@ public interface IRecordProcessor
     /// (<see cref="PoisonOptions"/>) applies: the batch is retried without the records that were checkpointed in the
     /// meantime.</summary>
     /// <exception cref="RecordFailedException">Throw this to identify the record that failed. Earlier records of the
-    /// batch count as processed and are not retried.</exception>
+    /// batch are delivered again without it, unless they were checkpointed.</exception>
     Task ProcessAsync(ProcessorBatch batch, CancellationToken cancellationToken);
 
     /// <summary>Called when the lease is lost without a handoff. Checkpoints are no longer possible, and another worker

@@ -2,8 +2,8 @@ using Divvy.Streams.Kinesis;
 
 namespace Divvy.Streams.Consuming;
 
-/// <summary>Thrown by a processor to indicate that one record failed and the earlier records of the batch succeeded.
-/// The worker then does not need to retry the records one at a time.</summary>
+/// <summary>Thrown by a processor to identify the record that failed, so that the worker need not search for it. The
+/// earlier records of the batch are delivered again without it, unless they were checkpointed.</summary>
 /// <param name="record">A record of the batch.</param>
 /// <param name="message">The error message.</param>
 /// <param name="inner">The inner exception.</param>

@@ -18,7 +18,7 @@ public enum ReportKind
     /// <summary>A processor call is still running although its token was cancelled.</summary>
     CancellationIgnored,
 
-    /// <summary>The processor threw in a call other than record processing.</summary>
+    /// <summary>The processor threw in a call other than record processing, or its lease cannot be written.</summary>
     ProcessorFailed,
 
     /// <summary>The shard cannot be read. The read is retried.</summary>

@@ -18,6 +18,8 @@ namespace Divvy.Streams.Consuming;
 /// </remarks>
 internal sealed class ShardConsumer
 {
+    private const int StoreFailuresPerReport = 5;
+
     private static readonly TimeSpan releasePollInterval = TimeSpan.FromSeconds(2);
 
     private readonly LeaseTerm term;
@@ -335,6 +337,8 @@ internal sealed class ShardConsumer
         var storeFailed = checkpointer.TakeStoreFailure();
         var exhausted = machine.Failed(
             (failure as RecordFailedException)?.Record, checkpointer.Written, countsAsAttempt: !storeFailed);
+        if (storeFailed && machine.StoreFailures > 0 && machine.StoreFailures % StoreFailuresPerReport == 0)
+            reports.Report(ReportKind.ProcessorFailed, "its checkpoint cannot be stored; retrying", failure: failure);
         if (exhausted is null)
             return;
         switch (options.Poison.Action)

@@ -14,8 +14,9 @@ namespace Divvy.Streams.Consuming;
 /// <para><b>Failures.</b> A batch that failed comes again after a pause, without what was checkpointed in it. When its
 /// attempts are used up its records come alone, so that the one to blame is known; that one's attempts then count, and
 /// the policy decides about it. While they succeed twice as many come at a time, and one alone again after a failure:
-/// a fault that healed costs few calls. A processor that names the record spares the search. A checkpoint that could
-/// not be stored is no fault of any record: it never uses up attempts.</para>
+/// a fault that healed costs few calls. A processor that names the record spares the search. The records before that
+/// one then come again without it, because they may have been rolled back with it. A checkpoint that could not be
+/// stored is no fault of any record: it never uses up attempts.</para>
 /// <para><b>What may be checkpointed.</b> <see cref="Completed"/> is the last record that was processed or left out,
 /// with all before it.</para>
 /// </remarks>
@@ -23,6 +24,7 @@ internal sealed class ShardMachine(PoisonOptions policy)
 {
     private IReadOnlyList<StreamRecord> batch = [];
     private int first;
+    private int blamed;
     private int failures;
     private int storeFailures;
     private int size = int.MaxValue;
@@ -79,6 +81,9 @@ internal sealed class ShardMachine(PoisonOptions policy)
     /// <summary>How often <see cref="Pending"/> is given, this time included.</summary>
     public int Attempt => failures + 1;
 
+    /// <summary>How often in a row the lease store has made a batch fail.</summary>
+    public int StoreFailures => storeFailures;
+
     /// <summary>How long to wait.</summary>
     public TimeSpan Backoff { get; private set; }
 
@@ -88,11 +93,11 @@ internal sealed class ShardMachine(PoisonOptions policy)
     /// <summary>Whether everything that was received is dealt with.</summary>
     public bool IsIdle => first == batch.Count;
 
-    /// <summary>A record that is held back is pending alone, and others only up to it.</summary>
+    /// <summary>A record that is held back is pending alone, and others only up to it or to a blamed one.</summary>
     private int PendingCount => IsHeldBack(first)
         ? 1
         : Enumerable.Range(first, Math.Min(size, batch.Count - first)).Take(permitted)
-            .TakeWhile(at => !IsHeldBack(at)).Count();
+            .TakeWhile(at => !IsHeldBack(at) && (at != blamed || at == first)).Count();
 
     private bool IsStopped => stopped || (policy.MisplacedAction == PoisonAction.StopShard && IsHeldBack(first));
 
@@ -102,6 +107,7 @@ internal sealed class ShardMachine(PoisonOptions policy)
     {
         Require(ShardStep.Receive);
         (batch, first, failures, storeFailures, size) = (records, 0, 0, 0, int.MaxValue);
+        blamed = 0;
     }
 
     public void EndReached() => endReached = true;
@@ -139,9 +145,16 @@ internal sealed class ShardMachine(PoisonOptions policy)
             Wait(++storeFailures);
             return null;
         }
+        var named = Pending.ToList().FindIndex(record => ReferenceEquals(record, culprit));
+        if (named > 0)
+        {
+            (blamed, failures) = (first + named, 0);
+            return null;
+        }
         failures++;
-        if (culprit is not null)
-            Blame(culprit);
+        // The same record at the head each time: it needs not come alone to be known.
+        if (named == 0 && failures >= policy.MaxAttempts)
+            size = 1;
         Wait(failures);
         if (PendingCount == 1)
             return failures < policy.MaxAttempts ? null : Exhaust();
@@ -213,26 +226,6 @@ internal sealed class ShardMachine(PoisonOptions policy)
         Completed = batch[first - 1];
         permitted = int.MaxValue;
         failures = 0;
-    }
-
-    private void Blame(StreamRecord culprit)
-    {
-        for (var index = first; index < batch.Count; index++)
-        {
-            if (!ReferenceEquals(batch[index], culprit))
-                continue;
-            if (index > first)
-            {
-                (first, failures) = (index, 1);
-                Completed = batch[index - 1];
-            }
-            else if (failures >= policy.MaxAttempts)
-            {
-                // The same record at the head each time: it needs not come alone to be known.
-                size = 1;
-            }
-            return;
-        }
     }
 
     private StreamRecord Exhaust()

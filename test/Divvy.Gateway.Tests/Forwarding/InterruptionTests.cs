@@ -35,6 +35,26 @@ public sealed class InterruptionTests
         runs.ShouldBe(1);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Post_EndpointPassesOnAnotherServicesRejection_RunsOnce(bool viaInstance)
+    {
+        var runs = 0;
+        await using var cluster = new DualCluster();
+        await cluster.StartAsync(context =>
+        {
+            Interlocked.Increment(ref runs);
+            return Script.RespondAsync(context, "503|Divvy-Not-Executed: 1");
+        });
+        var address = viaInstance ? await cluster.StartForwarderAsync() : "";
+
+        using var response = await cluster.SendAsync("k", 1, new StringContent("body"), address);
+
+        response.StatusCode.ShouldBe(HttpStatusCode.ServiceUnavailable);
+        runs.ShouldBe(1);
+    }
+
     /// <summary>After a reset with REFUSED_STREAM, grpc-go would run the call again.</summary>
     [Theory]
     [InlineData(false)]

@@ -125,6 +125,8 @@ public sealed class TableReadTests : IAsyncLifetime
         table.IsBehind = true;
         await store.SetAsync("k1", -1);
         await Eventually.Until(() => shards.All.Single().Table is null, "the copy");
+        // The copy may still be running, and the next write waits for it.
+        await store.SetAsync("k1", -1);
         table.Reads = 0;
 
         store.ListOwned().Sum(key => store.Get<int>(key)).ShouldBe((999 * 500) - 2);

@@ -114,7 +114,7 @@ public sealed class SimulatorTests : IDisposable
     }
 
     [Theory]
-    [InlineData("--workload x: must be store, distributor, chains, restores, nodes, entities, databases, shapes, crashes or streams", "run", "--seed", "1", "--workload", "x")]
+    [InlineData("--workload x: must be store, distributor, chains, restores, nodes, entities, databases, shapes, crashes, streams or consumers", "run", "--seed", "1", "--workload", "x")]
     [InlineData("--seconds 0: must be above 0", "run", "--seed", "1", "--seconds", "0")]
     [InlineData("Cannot parse argument 'x' for option '--seconds'", "run", "--seed", "1", "--seconds", "x")]
     [InlineData("Cannot parse argument 'x' for option '--members'", "run", "--seed", "1", "--members", "x")]

@@ -120,8 +120,11 @@ public sealed class ShardMachineTests
 
         machine.Failed(records[1], Checkpoint.TrimHorizon, true).ShouldBeNull();
 
-        machine.Completed.ShouldBe(records[0]);
+        machine.Completed.ShouldBeNull();
+        machine.Pending.ShouldBe([records[0]]);
+        machine.Processed();
         machine.Pending.ShouldBe([records[1], records[2]]);
+        machine.Failed(records[1], Checkpoint.TrimHorizon, true);
         machine.Paused();
         machine.Failed(records[1], Checkpoint.TrimHorizon, true);
         machine.Paused();

@@ -306,6 +306,20 @@ public sealed class StreamWorkerTests
     }
 
     [Fact]
+    public async Task Process_CheckpointNeverStored_IsReported()
+    {
+        await using var world = new ConsumerWorld();
+        world.Script.Checkpoints = true;
+        await world.StartAsync("a");
+        world.Leases.FailNext([.. Enumerable.Repeat(new LeaseStoreException("too large"), 5)]);
+        world.Grant();
+
+        await world.PassBackoffsAsync(5);
+
+        world.Reports.Events.ShouldHaveSingleItem().ShouldStartWith($"ProcessorFailed {Shard}");
+    }
+
+    [Fact]
     public async Task Process_FailureOfAProcessor_MakesOneForTheNextTry()
     {
         await using var world = new ConsumerWorld();

@@ -50,7 +50,8 @@ internal readonly struct StreamControl(HttpContext context)
     public void Abort() => Lifetime?.Abort();
 
     /// <summary>Ends a stream that has delivered a message, in a way after which clients reconnect. Before the first
-    /// message, grpc-go would take this code to mean that nothing has run, and would repeat the call silently.</summary>
+    /// message, grpc-go would take this code to mean that nothing has run, and would repeat the call silently.
+    /// </summary>
     public void AbortAfterMessage()
     {
         if (Reset is not null)

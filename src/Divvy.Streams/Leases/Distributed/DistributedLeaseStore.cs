@@ -142,13 +142,7 @@ public sealed partial class DistributedLeaseStore : ILeaseStore
             row => (row.Checkpoint == checkpoint && row.PendingCheckpoint is null)
                 || checkpoint.IsBefore(row.Checkpoint)
                     ? null
-                    : row with
-                    {
-                        Checkpoint = checkpoint,
-                        PendingCheckpoint = null,
-                        PendingState = [],
-                        OwnerSwitchesSinceCheckpoint = 0,
-                    },
+                    : row.WithCheckpoint(checkpoint),
             cancellationToken).ConfigureAwait(false);
 
     /// <inheritdoc/>

@@ -62,8 +62,8 @@ public sealed class DistributedLeaseStoreTests
         await using var cluster = await LeaseCluster.StartAsync(shards: 1);
         var a = await cluster.JoinAsync("a");
         await a.HoldsAsync("s000");
-        await a.Store.CheckpointAsync(a.Held["s000"], new Checkpoint("5"), default);
         await a.Store.AnnounceCheckpointAsync(a.Held["s000"], new Checkpoint("9"), "why"u8.ToArray(), default);
+        await a.Store.CheckpointAsync(a.Held["s000"], new Checkpoint("5"), default);
 
         await a.Store.DisposeAsync();
         var b = await cluster.JoinAsync("b");

@@ -22,7 +22,14 @@ internal static class AlarmCommand
         StoreVerb verb, string name, string description, AlarmRequest.Types.AlarmAction action) =>
         verb.Running(name, description, [], async (call, cancel) =>
         {
-            var answer = await call.Client.AnyAsync(EtcdMethods.Alarm, new AlarmRequest { Action = action }, cancel);
+            var list = new AlarmRequest { Action = AlarmRequest.Types.AlarmAction.Get };
+            var answer = await call.Client.AnyAsync(EtcdMethods.Alarm, list, cancel);
+            // A request clears only the alarm that it names.
+            foreach (var alarm in action == AlarmRequest.Types.AlarmAction.Deactivate ? answer.Alarms : [])
+            {
+                var clear = new AlarmRequest { Action = action, MemberID = alarm.MemberID, Alarm = alarm.Alarm };
+                await call.Client.AnyAsync(EtcdMethods.Alarm, clear, cancel);
+            }
             call.Show(
                 [.. answer.Alarms.Select(alarm => new AlarmRow(StoreCall.Id(alarm.MemberID), NameOf(alarm.Alarm)))],
                 ["MEMBER", "ALARM"],

@@ -117,7 +117,7 @@ internal sealed class OwnerConnection(Socket socket, Action<OwnerConnection>? de
     private bool TryBeginResponse(HttpResponse response)
     {
         DeadlineMs = 0;
-        if (head.Status is < 200 or StatusCodes.Status421MisdirectedRequest || head.IsOfHost)
+        if (head.Status < 200 || head.IsMisdirected || head.IsOfHost)
             return false;
         // This is how a replica's port that supports only HTTP/2 rejects HTTP/1.1.
         if (head is { Status: StatusCodes.Status400BadRequest, IsKeptAlive: false } && Route is { IsReplica: true })

@@ -1,5 +1,7 @@
 using System.Buffers;
 using System.Buffers.Text;
+using Divvy.Client.Http;
+using Divvy.Client.Requests;
 using Divvy.Gateway.Headers;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
@@ -45,6 +47,11 @@ internal sealed class ResponseHead
             return false;
         }
     }
+
+    /// <summary>It is a 421, and not that of an endpoint which has run: see <see cref="RejectionMark"/>.</summary>
+    public bool IsMisdirected =>
+        Status == StatusCodes.Status421MisdirectedRequest
+        && (!Has(ShardHeaders.Generation) || Has(ShardHeaders.Revision));
 
     /// <summary>Reads a head without its last, empty line. False: it is not one that can be relied on.</summary>
     public bool TryRead(ReadOnlySpan<byte> text)
@@ -101,6 +108,9 @@ internal sealed class ResponseHead
         Status = status;
         return true;
     }
+
+    private bool Has(string name) =>
+        lines.Take(count).Any(line => line.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
 
     private bool TryAdd(ReadOnlySpan<byte> text)
     {

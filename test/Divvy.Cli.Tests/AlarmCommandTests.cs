@@ -1,4 +1,3 @@
-using Divvy.Client.Etcd;
 using Divvy.TestKit;
 using Divvy.TestKit.Clusters;
 using Divvy.TestKit.Etcd;

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Net;
-using Divvy.Client.Requests;
 using Divvy.Client.Routing;
 using Divvy.Core.Routing;
 
@@ -20,7 +19,7 @@ internal static class HttpAttempt
     /// and returned it. A 503 counts only if a shard host says whether anything was executed.</summary>
     public static AttemptOutcome OutcomeOf(HttpResponseMessage response) => response.StatusCode switch
     {
-        HttpStatusCode.MisdirectedRequest when !RejectionMark.IsOfEndpoint(response) => AttemptOutcome.Misdirected,
+        HttpStatusCode.MisdirectedRequest when !IsOfEndpoint(response) => AttemptOutcome.Misdirected,
         HttpStatusCode.ServiceUnavailable when response.Headers.TryGetValues(ShardHeaders.NotExecuted, out var said) =>
             said.FirstOrDefault() == "1" ? AttemptOutcome.NotExecuted : AttemptOutcome.Interrupted,
         _ => AttemptOutcome.Completed,
@@ -50,6 +49,11 @@ internal static class HttpAttempt
 
     /// <summary>The newest revision of the shard's record that the instance knows; 0: none.</summary>
     public static long RevisionOf(HttpResponseMessage response) => Number(response, ShardHeaders.Revision) ?? 0;
+
+    /// <summary>An endpoint's 421 names a generation and no revision. A host's names both or neither.</summary>
+    private static bool IsOfEndpoint(HttpResponseMessage response) =>
+        response.Headers.NonValidated.Contains(ShardHeaders.Generation)
+        && !response.Headers.NonValidated.Contains(ShardHeaders.Revision);
 
     private static string? Text(HttpResponseMessage response, string name) =>
         response.Headers.TryGetValues(name, out var values) && values.FirstOrDefault() is { Length: > 0 } text

@@ -136,7 +136,7 @@ internal static class ShardProblems
         if (GrpcRejection.TryWrite(context, status, detail))
             return Task.CompletedTask;
         context.Response.StatusCode = status;
-        RejectionMark.Rejected(context);
+        RejectionMark.Set(context);
         var problem = new ProblemDetails { Status = status, Title = title, Detail = detail };
         return context.Response.WriteAsJsonAsync(
             problem, ProblemJson.Readable.ProblemDetails, ContentType, context.RequestAborted);

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Buffers.Text;
 using Divvy.Client.Http;
-using Divvy.Client.Requests;
 using Divvy.Gateway.Headers;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
@@ -48,7 +47,7 @@ internal sealed class ResponseHead
         }
     }
 
-    /// <summary>It is a 421, and not that of an endpoint which has run: see <see cref="RejectionMark"/>.</summary>
+    /// <summary>It is a 421, but not an endpoint's, which names a generation and no revision.</summary>
     public bool IsMisdirected =>
         Status == StatusCodes.Status421MisdirectedRequest
         && (!Has(ShardHeaders.Generation) || Has(ShardHeaders.Revision));

@@ -161,7 +161,7 @@ internal sealed class AdmissionMiddleware(ShardHost host, ShardRouter? router = 
             span.SetTag("key", key).SetTag("shard.id", admission.Shard.Value);
         RequestKey.Enter(host.Namespace, admission, key ?? headers.Key, headers.WrittenKey);
         context.Features.Set<IShardFeature>(new ShardFeature(admission));
-        RejectionMark.Admitted(context);
+        EndpointResponses.Watch(context);
         ShardServices.Enter(context, host, admission, key);
         host.EnterScope(headers.Within, admission);
         var direct = context.Features.GetRequiredFeature<IHttpResponseBodyFeature>();

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using Divvy.Client.AspNetCore.Streaming;
 using Divvy.Client.Hosting;
 using Divvy.Client.Requests;
 
@@ -9,7 +10,7 @@ namespace Divvy.Client.AspNetCore.Admission;
 /// a time.</summary>
 /// <param name="target">Where flushed bytes go.</param>
 /// <param name="admission">The request's stay in the shard.</param>
-internal sealed class GatedPipeWriter(PipeWriter target, ShardAdmission admission) : PipeWriter
+internal sealed class GatedPipeWriter(PipeWriter target, ShardAdmission admission) : PipeWriter, IWatchedBody
 {
     private const int FirstSize = 256;
 
@@ -17,7 +18,6 @@ internal sealed class GatedPipeWriter(PipeWriter target, ShardAdmission admissio
     private int count;
     private volatile bool hasSentBytes;
 
-    /// <summary>Whether a part of the body has been flushed. Any thread can read it.</summary>
     public bool HasSentBytes => hasSentBytes;
 
     public override bool CanGetUnflushedBytes => true;

@@ -52,11 +52,7 @@ internal sealed class RequestForwarder(ShardHost host, bool usesTunnels = true)
     {
         var arrival = RequestArrival.Of(context);
         var isCleartextHttp2 = arrival.IsCleartext && HttpProtocol.IsHttp2(context.Request.Protocol);
-        target = target with
-        {
-            Address = PeerPort.AddressFor(
-                target.Address, host.Options.Address, isCleartextHttp2, context.Connection.LocalPort),
-        };
+        target = WithPeerPort(target, context, isCleartextHttp2);
         using var attempt = deadlines.Begin(IsGrpcStream(context) ? Timeout.InfiniteTimeSpan : patience);
         var silence = attempt.Source;
         var body = BodyOf(context);
@@ -113,6 +109,12 @@ internal sealed class RequestForwarder(ShardHost host, bool usesTunnels = true)
             body.Rewind();
         }
     }
+
+    private ForwardTarget WithPeerPort(ForwardTarget target, HttpContext context, bool isCleartextHttp2) => target with
+    {
+        Address = PeerPort.AddressFor(
+            target.Address, host.Options.Address, isCleartextHttp2, context.Connection.LocalPort),
+    };
 
     /// <summary>Whether the caller's body was too large, too slow or broken. The status says which. YARP also blames
     /// the caller for a read that was cancelled because the owner's connection had failed.</summary>

@@ -1,5 +1,4 @@
 using System.IO.Pipelines;
-using Divvy.Client.AspNetCore.Admission;
 using Divvy.Client.Hosting;
 using Divvy.Client.Requests;
 using Divvy.Rpc;
@@ -26,7 +25,7 @@ internal sealed class DepartureWatch : IHttpRequestLifetimeFeature
     private readonly StreamControl control;
     private readonly WebSocketObserver? socket;
     private readonly PipeReader? messages;
-    private readonly GatedPipeWriter? body;
+    private readonly IWatchedBody? body;
     private CancellationTokenSource? aborted;
     private CancellationToken? replaced;
     private CancellationTokenRegistration whenLeaving;
@@ -42,7 +41,7 @@ internal sealed class DepartureWatch : IHttpRequestLifetimeFeature
         (this.admission, this.time, control) = (admission, time, new StreamControl(context));
         socket = WebSocketObserver.Install(context, control);
         messages = GrpcCall.Is(context.Request) ? context.Request.BodyReader : null;
-        body = messages is null ? null : context.Response.BodyWriter as GatedPipeWriter;
+        body = messages is null ? null : context.Response.BodyWriter as IWatchedBody;
         context.Features.Set<IHttpRequestLifetimeFeature>(this);
     }
 

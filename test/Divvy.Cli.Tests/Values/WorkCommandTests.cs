@@ -169,7 +169,9 @@ public sealed class WorkCommandTests(Postgres postgres) : IClassFixture<Postgres
         var door = ClientOf(await cluster.AddInstanceAsync("a")).Get<Door>("front");
         using var http = HttpOf(cluster);
         string[] files = ["deploy/prometheus/alerts.yml", "deploy/grafana/entities.json"];
-        var used = files.SelectMany(file => Regex.Matches(File.ReadAllText(Path.Combine(Checkout.Root, file)), @"\bdivvy_\w+")).Select(name => name.Value);
+        var used = files.SelectMany(file => Regex.Matches(File.ReadAllText(Path.Combine(Checkout.Root, file)), @"\bdivvy_\w+")).Select(name => name.Value)
+            // These need an external etcd, and EtcdCompactionTests checks them.
+            .Except(["divvy_etcd_uncompacted_bytes", "divvy_etcd_quota_bytes"]);
 
         await door.RingAsync();
 

@@ -148,7 +148,8 @@ internal sealed class ShardMachine(PoisonOptions policy)
         var named = Pending.ToList().FindIndex(record => ReferenceEquals(record, culprit));
         if (named > 0)
         {
-            (blamed, failures) = (first + named, 0);
+            blamed = first + named;
+            failures = 0;
             return null;
         }
         failures++;

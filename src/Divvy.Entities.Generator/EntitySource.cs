@@ -115,7 +115,8 @@ internal static class EntitySource
         var arguments = method.Parameters.Select(one => ValueOf(one, Arguments(method).IndexOf(one)));
         var (isAsync, result) = (EntityClass.IsTask(method.ReturnType), EntityClass.ResultOf(method));
         var call = $"(({type})entity).@{method.Name}({string.Join(", ", arguments)})";
-        call = isAsync ? $"await {call}.ConfigureAwait(false)" : call;
+        // A turn ends on its own thread, so no other branch runs while its result is serialized.
+        call = isAsync ? $"await {call}.ConfigureAwait({Literal(!entity.IsEffect)})" : call;
         call = result is null ? call : $"turn.Return<{Name(result)}>({call})";
         var run = isAsync ? $"async (entity, turn) => {call}" : $"(entity, turn) => {{ {call}; return default; }}";
         var name = Literal(EntityClass.NameOf(method));

@@ -94,4 +94,8 @@ internal enum ValueKind : byte
 
     /// <summary>An <c>ItemPage</c> of a collection. It has no type.</summary>
     Page,
+
+    /// <summary>A <c>BegunTurn</c> without a rest, which is due if the turn does not end, and the parts of a large one.
+    /// </summary>
+    Begun,
 }

@@ -40,6 +40,7 @@ internal static class ValueKinds
         ValueKind.Incarnation => "incarnation:",
         ValueKind.Cleanup => "cleanup:",
         ValueKind.Page => "page:",
+        ValueKind.Begun => "begun:",
         _ => throw new ArgumentOutOfRangeException(nameof(kind)),
     };
 

@@ -17,6 +17,7 @@ internal static class WorkMachine
         WorkInput.Success => work.HasResultHandler ? WorkStep.HandleResult : WorkStep.Remove,
         WorkInput.LostResult => WorkStep.Park,
         WorkInput.Failure or WorkInput.LastFailure or WorkInput.Rejection or WorkInput.Mismatch => Fail(work, input),
+        WorkInput.Cancel or WorkInput.Replace or WorkInput.Delete when work.IsHalfDone => EndHalfDone(work),
         WorkInput.Cancel => Cancel(work),
         WorkInput.Replace => RemoveIf(work is { Kind: WorkKind.Timer, Phase: WorkPhase.Scheduled or WorkPhase.Active }),
         WorkInput.Delete => Delete(work),
@@ -35,6 +36,14 @@ internal static class WorkMachine
             WorkStep.HandleFailure,
         // It stays in a queue that has a limit, and holds up what is behind it. An effect must not run again.
         (WorkPhase.Active, _) when !work.CanPark && work.Kind != WorkKind.Effect => WorkStep.Retry,
+        _ => WorkStep.Park,
+    };
+
+    /// <summary>Somebody must learn of the changes that it has made (E33).</summary>
+    private static WorkStep EndHalfDone(WorkState work) => work switch
+    {
+        { Kind: not WorkKind.Timer } or { Phase: not WorkPhase.Active } => WorkStep.Keep,
+        { HasFailureHandler: true } => WorkStep.HandleFailure,
         _ => WorkStep.Park,
     };
 

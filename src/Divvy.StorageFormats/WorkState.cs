@@ -12,6 +12,9 @@ internal readonly record struct WorkState(
     /// <summary>It has outlived a deletion of its entity.</summary>
     public bool IsOfFormerIncarnation { get; init; }
 
+    /// <summary>An attempt has changed another entity, or may have.</summary>
+    public bool IsHalfDone { get; init; }
+
     public static WorkState Of(WorkKind kind, WorkPhase phase, Message message) =>
         new(kind, phase, message.Effect?.OnResult is not null, message.OnFailure is not null);
 

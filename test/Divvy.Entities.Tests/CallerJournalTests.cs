@@ -12,50 +12,9 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Divvy.Entities.Tests;
 
-/// <summary>The journal of an ordinary call, which its caller keeps (E13).</summary>
+/// <summary>The journal of an ordinary call, which owners up to version 0.4.0 leave with its caller (E13).</summary>
 public sealed class CallerJournalTests
 {
-    [Theory]
-    [InlineData(1, null, 0)]
-    [InlineData(2, null, 0)]
-    [InlineData(2, "another process can repeat it", 1)]
-    public async Task Journal_IsStoredOnlyIfTheCallerCannotKeepIt(int instances, string? idempotencyKey, int pages)
-    {
-        await using var world = await StartAsync(instances);
-        var held = world.Script.Hold("paid");
-        var entity = idempotencyKey is null ? world.Scripted("k") : world.Scripted("k").WithIdempotencyKey(idempotencyKey);
-
-        var call = entity.RunAsync("pay");
-        await world.EnteredAsync("paid");
-
-        (await world.ValuesAsync("k", ValueKind.Run, nameof(Scripted))).Count.ShouldBe(pages);
-        held.SetResult();
-        (await call).ShouldBe("1");
-    }
-
-    [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    public async Task Journal_OfAnAttemptThatItsCallerHasGivenUp_IsStoredBeforeTheCall(int instances)
-    {
-        await using var world = await StartAsync(instances);
-        var begun = world.Script.Hold("begun");
-        var paid = world.Script.Hold("paid");
-        var request = NewRequest(world);
-        var call = world.ClientFor("k").Transport.SendAsync("k", request, default).AsTask();
-        await world.EnteredAsync("begun");
-
-        request.NoteRetry();
-        begun.SetResult();
-        await world.EnteredAsync("paid");
-
-        request.Journal.ShouldBeEmpty();
-        (await world.ValuesAsync("k", ValueKind.Run, nameof(Scripted))).Count.ShouldBe(1);
-        paid.SetResult();
-        (await call).IsDone.ShouldBeTrue();
-        (await world.ValuesAsync("k", ValueKind.Run, nameof(Scripted))).ShouldBeEmpty();
-    }
-
     [Fact]
     public async Task FirstAttempt_ThatArrivesAfterItsRetryHasCalled_MakesNoOtherCall()
     {
@@ -90,7 +49,7 @@ public sealed class CallerJournalTests
         var peer = new PeerIdentity("ann", isHost, PeerPurpose.Connect, new(ByteString.Empty));
         var endpoint = services.GetRequiredKeyedService<CallEndpoint>(World.Space);
         var connection = new ServerConnection(endpoint, Stream.Null, 1000, new(peer, new HashSet<CallGuard>(), null));
-        var caller = connection.TrustedCallerOf(1, new CallHead { IsForwarded = isForwarded });
+        var isOfHost = connection.IsOfHost(new CallHead { IsForwarded = isForwarded });
         var host = services.GetRequiredKeyedService<ShardHost>(World.Space);
         using var admission = host.TryEnter(host.FindShard(KeyHash.Of("k"))!.Value)!;
         var request = NewRequest(world);
@@ -98,7 +57,7 @@ public sealed class CallerJournalTests
         request.Journal = new JournalPage { Entries = { new JournalEntry { Restart = true } } }.ToByteString();
 
         var reply = await services.GetRequiredKeyedService<EntityHost>(World.Space)
-            .HandleAsync(new Shard(host, admission, "k") { Caller = caller }, request, default);
+            .HandleAsync(new Shard(host, admission, "k") { IsOfHost = isOfHost }, request, default);
 
         reply.Outcome.ShouldBe(isTrusted ? Outcome.Done : Outcome.Retry);
         world.Script.RunsOf("begun").ShouldBe(isTrusted ? 1 : 0);

@@ -11,12 +11,12 @@ public sealed class JournalTests
     public void Rerun_IsBoundOnlyByWhatAnEffectMayDependOn()
     {
         var journal = new Journal([], PageBytes);
-        journal.AddRead(Identity("read before"), new());
-        journal.AddReply(journal.AddIntent(IntentOf("declined before")), EntityReply.Failed(Outcome.MethodFailed, ""));
-        var paid = journal.AddIntent(IntentOf("paid"));
-        journal.AddReply(journal.AddIntent(IntentOf("declined beside")), EntityReply.Failed(Outcome.Overloaded, ""));
+        AddRead(journal, "read before", new());
+        journal.AddReply(AddIntent(journal, "declined before"), EntityReply.Failed(Outcome.MethodFailed, ""));
+        var paid = AddIntent(journal, "paid");
+        journal.AddReply(AddIntent(journal, "declined beside"), EntityReply.Failed(Outcome.Overloaded, ""));
         journal.AddReply(paid, new());
-        journal.AddRead(Identity("read after"), new());
+        AddRead(journal, "read after", new());
 
         var rerun = new Journal(Store([], journal), PageBytes);
 
@@ -27,8 +27,8 @@ public sealed class JournalTests
     public void Reply_BeyondTheLimit_IsMarkedAsLost()
     {
         var journal = new Journal([], 32_000);
-        journal.AddRead(Identity("large"), new() { Result = ByteString.CopyFrom(new byte[Journal.MaxBytes]) });
-        journal.AddIntent(IntentOf("paid"));
+        AddRead(journal, "large", new() { Result = ByteString.CopyFrom(new byte[Journal.MaxBytes]) });
+        AddIntent(journal, "paid");
 
         new Journal(Store([], journal), 32_000).Match(Identity("large"))!.IsLost.ShouldBeTrue();
     }
@@ -62,13 +62,13 @@ public sealed class JournalTests
             Dictionary<int, JournalPage> disk = [];
             var first = new Journal([], PageBytes);
             var paid = ReplyOf(random);
-            first.AddReply(first.AddIntent(IntentOf("paid")), paid);
-            first.AddRead(Identity("forgotten"), ReplyOf(random));
-            first.AddRead(Identity("forgotten"), ReplyOf(random));
+            first.AddReply(AddIntent(first, "paid"), paid);
+            AddRead(first, "forgotten", ReplyOf(random));
+            AddRead(first, "forgotten", ReplyOf(random));
             var second = new Journal(Store(disk, first), PageBytes);
             var read = ReplyOf(random);
-            second.AddRead(Identity("read"), read);
-            second.AddIntent(IntentOf("booked"));
+            AddRead(second, "read", read);
+            AddIntent(second, "booked");
 
             foreach (var (index, bytes) in second.Pages.TakeChanged())
             {
@@ -90,8 +90,8 @@ public sealed class JournalTests
         {
             var random = new Random(seed);
             var journal = new Journal([], int.MaxValue);
-            journal.AddRead(Identity("read"), ReplyOf(random));
-            journal.AddReply(journal.AddIntent(IntentOf("paid")), ReplyOf(random));
+            AddRead(journal, "read", ReplyOf(random));
+            journal.AddReply(AddIntent(journal, "paid"), ReplyOf(random));
             var bytes = journal.Pages.TakeChanged().Single().Bytes.ToByteArray();
             bytes[random.Next(40)] = (byte)random.Next(256);
 
@@ -113,11 +113,11 @@ public sealed class JournalTests
             seen[name] = ReplyOf(random);
             if (random.Next(2) == 0)
             {
-                journal.AddRead(Identity(name), seen[name]);
+                AddRead(journal, name, seen[name]);
                 continue;
             }
 
-            var step = journal.AddIntent(IntentOf(name));
+            var step = AddIntent(journal, name);
             foreach (var (index, bytes) in journal.Pages.TakeChanged())
             {
                 bytes.Length.ShouldBeLessThanOrEqualTo(PageBytes);
@@ -144,7 +144,9 @@ public sealed class JournalTests
 
     private static EntityReply ReplyOf(Random random) => new() { Result = ByteString.CopyFromUtf8(random.GetHexString(random.Next(30, 500))) };
 
-    private static Intent IntentOf(string name) => new() { Hash = Hash(name), Once = new() { Name = name } };
+    private static void AddRead(Journal journal, string name, EntityReply reply) => journal.AddReply(journal.AddRead(Identity(name)), reply);
+
+    private static JournalStep AddIntent(Journal journal, string name) => journal.AddIntent(new() { Once = new() { Name = name } }, Identity(name));
 
     private static CallIdentity Identity(string call) => CallIdentity.Of(Hash(call));
 

@@ -18,8 +18,9 @@ public sealed class WorkMachineTests
             from hasFailureHandler in both
             from canPark in both
             from isFormer in both
+            from isHalfDone in both
             from input in Enum.GetValues<WorkInput>()
-            select (new WorkState(kind, phase, hasResultHandler, hasFailureHandler, canPark) { IsOfFormerIncarnation = isFormer }, input);
+            select (new WorkState(kind, phase, hasResultHandler, hasFailureHandler, canPark) { IsOfFormerIncarnation = isFormer, IsHalfDone = isHalfDone }, input);
 
         foreach (var (work, input) in cases)
         {
@@ -36,6 +37,8 @@ public sealed class WorkMachineTests
         "It has a result handler." => work.HasResultHandler,
         "It has a failure handler." => work.HasFailureHandler,
         "It has no failure handler." => !work.HasFailureHandler,
+        "It is half done." => work.IsHalfDone,
+        "It is half done, and has a failure handler." => work is { IsHalfDone: true, HasFailureHandler: true },
         "It cannot be parked." => !work.CanPark,
         "It is of a former incarnation." => work.IsOfFormerIncarnation,
         _ => throw new FormatException(condition),

@@ -141,7 +141,7 @@ internal static class LocalCall
             {
                 var deadline = new Deadline(door.Time, dueMs);
                 var reply = await method
-                    .InvokeAsync(door.Host, admission, key, request, deadline, new TrustedCaller(), ending.Token)
+                    .InvokeAsync(door.Host, admission, key, request, deadline, isOfHost: true, ending.Token)
                     .ConfigureAwait(false);
                 return admission.MayRelease() ? reply : throw new OwnershipLostException(admission.Shard);
             }

@@ -43,7 +43,7 @@ internal enum FrameKind : byte
     /// <summary>Into a tunnel: this many bytes of the response were read, so as many more may come.</summary>
     Credit = 12,
 
-    /// <summary>To the caller: what a retry of this call must carry.</summary>
+    /// <summary>To the caller: what a retry of this call must carry. Only owners up to version 0.4.0 send it.</summary>
     Checkpoint = 13,
 
     /// <summary>To the owner: every retry of this call will carry its last checkpoint.</summary>

@@ -44,8 +44,8 @@ public sealed class Shard
     /// <summary>The deadline of the call; null for an HTTP request.</summary>
     internal Deadline? Deadline { get; init; }
 
-    /// <summary>Null for an HTTP request, and for a call whose caller cannot keep a checkpoint.</summary>
-    internal TrustedCaller? Caller { get; init; }
+    /// <summary>Whether it is a call that a host has sent directly. No other caller may supply a checkpoint.</summary>
+    internal bool IsOfHost { get; init; }
 
     /// <summary>Counts the request as an error, although it has a response.</summary>
     internal void NoteFailure() => admission.NoteFailure();

@@ -39,7 +39,13 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
 
     public bool IsCall => true;
 
-    public EntityRequest? JournalHolder => request.KeepsJournal ? request : null;
+    public ByteString CallersJournal => request.KeepsJournal ? request.Journal : ByteString.Empty;
+
+    /// <summary>Of an interrupted call: its seed, whose receipt can have expired during an outage.</summary>
+    public long? SeedOfFormerRun { get; init; }
+
+    /// <summary>It was interrupted, and its caller may no longer wait for it.</summary>
+    public bool MayBeUnheard { get; init; }
 
     public IEnumerable<string> Chain => call.Chain;
 
@@ -55,6 +61,20 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
         _ => ReceiptLife(options),
     };
 
+    public bool IsAttemptOf(Call other) =>
+        call.Page == other.Page && call.Slot == other.Slot && call.Number == other.Number;
+
+    /// <summary>Whether a successful turn counts as a read for its caller (E32). A call with a key has used that key,
+    /// and earlier versions rely on a receipt.</summary>
+    public bool HasChangedNothing(EntityTurn turn) =>
+        call.Once is { Id: not "" } or { IsOptional: true }
+        && request.Protocol >= EntityRequest.OrderProtocol
+        && turn is { Staged: null, HasShownId: false, Calls: null or { HasEffects: false } }
+        && !turn.Context.Transport.OlderInstances.MayBePresent;
+
+    public EntityRequest ToRequest(EntityTurn turn) =>
+        new() { Call = call, Protocol = request.Protocol, IsRetry = true };
+
     public void StoreWithJournal(EntityTurn turn, ShardTransaction transaction)
     {
         if (MarkOf(turn) is var (name, mark))
@@ -64,7 +84,7 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
     }
 
     public Task? PrepareAsync(EntityTurn turn) =>
-        HasKey && turn.Method is { IsReadOnly: false } ? StoreSeedAsync(turn) : null;
+        HasKey && turn is { Method.IsReadOnly: false, IsResumed: false } ? StoreSeedAsync(turn) : null;
 
     public EntityReply? Begin(EntityTurn turn, scoped in ShardView view)
     {
@@ -80,8 +100,8 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
         if (once.Turn is { } run && CallReceipts.Read(turn, view, run.Name) is { } later && IsBefore(run, later.Once))
             return Obsolete();
         var first = receipts.FindNamed(turn, view, once);
-        Seed = first?.Seed ?? (HasKey ? KeySeed.Derive(turn.Context, call) : 0);
-        SeedFailure = HasKey && first is null
+        Seed = SeedOfFormerRun ?? first?.Seed ?? (HasKey ? KeySeed.Derive(turn.Context, call) : 0);
+        SeedFailure = HasKey && first is null && !turn.IsResumed
             ? SeedFailure ?? new(ShardStoreFailure.Unavailable, "The idempotency key has just expired.")
             : null;
         if (first is null)
@@ -100,11 +120,13 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
         reply.HasDeleted = turn.Staged?.DeletesEntity == true;
         if (call.Once is { } once)
             AddReceipt(turn, once, reply);
-        if (reply.IsDone && IsOrderedByItsLane(turn))
+        if (MayBeUnheard && reply is { IsDone: false, Declared: null, MayHaveRun: true })
+            Park(turn, reply);
+        if (reply.HasChanged && IsOrderedByItsLane(turn))
             return;
         // A caller that has stopped waiting may be sending a retry, which would run the method again.
         var isRetried = request.IsRetry || (turn.Calls is not null && turn.Caller.Token.IsCancellationRequested);
-        if (turn.Staged is null && !isRetried)
+        if (turn.Staged is null && !isRetried && !turn.HasBegunMark)
             return;
         receipts.KeepInSlot(turn, reply, SlotLife);
     }
@@ -139,6 +161,34 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
         return (ValueNames.Of(turn.Type, ValueKind.Mark, once.Name), StoredValue.Due(mark.ToByteArray(), dueMs));
     }
 
+    /// <summary>Shows operators a call that has failed halfway. One with a name is left to the run or the client that
+    /// can make it again, because it must not have two continuations.</summary>
+    private void Park(EntityTurn turn, EntityReply reply)
+    {
+        var context = turn.Context;
+        var failed = FailedAttempts.Add(new() { Invocation = Invocation }, reply, context.NowMs);
+        if (call.Once is not null || !context.CanStore(failed) || turn.Calls?.TryKeepJournal() != true)
+        {
+            if (call.Once is not { Id: not "" })
+                EntityLog.NotFinished(context.Log, turn, reply.Cause);
+            return;
+        }
+
+        var id = Parked.IdOf($"{Identity.Lane}/{Identity.Id}");
+        var parked = new Parked
+        {
+            Message = failed,
+            Origin = "an interrupted call",
+            ParkedMs = context.NowMs,
+            Lane = Identity.Lane,
+            Id = Identity.Id,
+            IsJournaled = true,
+        };
+        turn.Calls.LeaveLane();
+        turn.Changes.Set(ValueKind.Parked, id, parked, 0);
+        EntityTelemetry.Parks(context, new() { Type = turn.Type, Key = turn.Key }, id, failed);
+    }
+
     private async Task StoreSeedAsync(EntityTurn turn) =>
         SeedFailure = await KeySeed.StoreAsync(turn, request, Received).ConfigureAwait(false);
 
@@ -156,21 +206,21 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
         _ => SlotLife,
     };
 
-    /// <summary>A failed call can be made again. If an earlier run has sent it too, a receipt without a reply keeps
-    /// that attempt from taking effect after the caller has seen the failure.</summary>
+    /// <summary>A call that has failed or has changed nothing can be made again. If an earlier run has sent it too, a
+    /// receipt without a reply keeps that attempt from taking effect after the caller has seen this outcome.</summary>
     private void AddReceipt(EntityTurn turn, Once once, EntityReply reply)
     {
         var context = turn.Context;
-        if (!reply.IsDone && once.Turn is { IsResent: true } run)
+        if (!reply.HasChanged && once.Turn is { IsResent: true } run)
         {
             var expiresMs = context.ExpiryAfter(SlotLife, turn.Key);
             turn.Changes.Set(ValueKind.Once, run.Name, new Receipt { Once = run }, expiresMs);
         }
 
-        var isNeeded = reply.IsDone || once is { IsResent: true, Id: not "" };
+        var isNeeded = reply.HasChanged || once is { IsResent: true, Id: not "" };
         if (!isNeeded || (once.IsOptional && !context.Transport.OlderInstances.MayBePresent))
             return;
-        var receipt = Received.Identify(new() { Reply = reply.IsDone ? reply : null, Once = once }, turn);
+        var receipt = Received.Identify(new() { Reply = reply.HasChanged ? reply : null, Once = once }, turn);
         receipts.KeepNamed(turn, receipt, ReceiptLife(context.Options));
         if (MarkOf(turn) is var (name, mark))
             turn.Changes.Set(name, mark);

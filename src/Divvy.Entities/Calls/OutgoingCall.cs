@@ -94,11 +94,11 @@ internal readonly record struct OutgoingCall(
         var hash = ByteString.CopyFrom(ValueNames.Digest(identity.ToByteArray()));
         if (Class?.Methods.GetValueOrDefault(invocation.Method)?.StoredParameters is not { } parameters)
             return CallIdentity.Of(hash);
-        var sketch = SketchWriter.Write(identity.Method, invocation, parameters, Transport.Serializer);
+        var (sketch, sorted) = SketchWriter.Write(identity.Method, invocation, parameters, Transport.Serializer);
         var hashed = invocation.DefaultArguments == 0 || !isRerun
             ? sketch
-            : SketchWriter.Write(identity.Method, identity, parameters, Transport.Serializer);
-        return new(hash, sketch, hashed);
+            : SketchWriter.Write(identity.Method, identity, parameters, Transport.Serializer).Sketch;
+        return new(hash, sketch, hashed) { SortedSketch = sorted };
     }
 
     public override string ToString() => $"{Type}/{Key}.{Call.Invocation.Method}";

@@ -40,7 +40,15 @@ public abstract class Entity : IEntityContract
     /// <summary>Identifies this turn. It is the same when the turn runs again after a crash or a failure, so pass it to
     /// other systems as their idempotency key. Each occurrence of a timer has its own.</summary>
     /// <exception cref="InvalidOperationException">The method is read-only.</exception>
-    protected Guid TurnId => Turn.Id;
+    protected Guid TurnId
+    {
+        get
+        {
+            var turn = Turn;
+            turn.HasShownId = true;
+            return turn.Id;
+        }
+    }
 
     /// <summary>The time for which this occurrence of a timer was scheduled, however late it runs. It has the offset
     /// of a cron expression's time zone, and is otherwise in UTC. It is null if no timer has caused the turn.</summary>
@@ -106,7 +114,7 @@ public abstract class Entity : IEntityContract
 
     /// <summary>Cancels a timer, even if it is due, is being retried or is parked. An unknown name has no effect.
     /// </summary>
-    protected void CancelTimer(string name) => Turn.Changes.CancelTimer(CheckName(name));
+    protected void CancelTimer(string name) => Turn.CancelTimer(CheckName(name));
 
     /// <summary>Lists this entity's timers, the earliest first. It includes the changes of this turn.</summary>
     protected IReadOnlyList<EntityTimer> GetTimers() => EntityTimer.ListOf(Turn);

@@ -52,15 +52,15 @@ internal sealed class TurnCollections(EntityTurn turn) : IDisposable
     /// <param name="clears">It removes all items, so their keys can have any type.</param>
     public ValueTask<T> RunAsync<T>(
         CollectionSource source, Func<OpenCollection, ValueTask<T>> operation, bool clears = false) =>
-        InOrderAsync(async () =>
+        turn.Thread.Follow(InOrderAsync(async () =>
         {
             var collection = await OpenAsync(source, clears).ConfigureAwait(false);
             return await operation(collection).ConfigureAwait(false);
-        });
+        }));
 
     /// <summary>The method has returned. Waits for its operations, and adds their changes to those of the turn.
-    /// </summary>
-    public async ValueTask CompleteAsync()
+    /// False: they have changed nothing.</summary>
+    public async ValueTask<bool> CompleteAsync()
     {
         var isChanged = await InOrderAsync(async () =>
         {
@@ -71,6 +71,7 @@ internal sealed class TurnCollections(EntityTurn turn) : IDisposable
         }).ConfigureAwait(false);
         if (isChanged && turn.MayWrite && turn.IsRunning)
             turn.Changes.Collections = this;
+        return isChanged;
     }
 
     /// <summary>Adds the changes to the turn's transaction.</summary>

@@ -80,7 +80,10 @@ internal sealed class Erasure(EntityContext context, ShardTransaction transactio
         if (erased is null && receipt.RequestSketch.IsEmpty)
             return bytes;
         // A single member is easier to guess from its digest than all arguments are from their hash.
-        return new Receipt(receipt) { Reply = erased ?? receipt.Reply, RequestSketch = ByteString.Empty }.ToByteArray();
+        receipt.RequestSketch = ByteString.Empty;
+        receipt.SortedSketch = ByteString.Empty;
+        receipt.Reply = erased ?? receipt.Reply;
+        return receipt.ToByteArray();
     }
 
     /// <summary>Marks and the journals of turns that can run again stay, because without them something would happen

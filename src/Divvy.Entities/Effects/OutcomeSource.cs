@@ -26,11 +26,13 @@ internal sealed class OutcomeSource(string rest) : WorkSource
     public override EntityReply? Begin(EntityTurn turn, scoped in ShardView view)
     {
         var key = turn.KeyOf(ValueKind.Effect, rest);
-        if (view.Ahead(key) is not { } stored || stored.DueMs > turn.Context.NowMs)
+        if (view.Ahead(key) is not { } stored || (stored.DueMs > turn.Context.NowMs && !turn.IsResumed))
             return new();
         message = Message.Parser.ParseFrom(stored.Bytes);
         return message.Effect is null ? null : new();
     }
+
+    public override EntityRequest ToRequest(EntityTurn turn) => Fire(turn, ValueKind.Effect, rest);
 
     protected override void Retry(EntityTurn turn, WorkTransition next, EntityReply reply) =>
         turn.Changes.SetDue(ValueKind.Effect, rest, next.Message, turn.Context.NowMs + next.DelayMs);

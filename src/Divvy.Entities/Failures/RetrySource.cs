@@ -48,6 +48,8 @@ internal sealed class RetrySource(string id, Invocation? loaded) : WorkSource
         return parked.Message.Effect is null ? null : Restart(turn, parked.Message);
     }
 
+    public override EntityRequest ToRequest(EntityTurn turn) => Fire(turn, ValueKind.Retry, id);
+
     public override void ThrowIfDropped(EntityTurn turn, ShardTransaction transaction)
     {
         if (parked is not null && !transaction.Contains(turn.KeyOf(ValueKind.Parked, id)))

@@ -62,7 +62,7 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
             {
                 reply = EntityReply.OfEndedEra();
             }
-            else if (!request.Journal.IsEmpty && shard.Caller is null)
+            else if (!request.Journal.IsEmpty && !shard.IsOfHost)
             {
                 reply = EntityReply.Failed(Outcome.Retry, "Only a host can send a journal, and only to the owner.");
             }

@@ -54,8 +54,8 @@ public sealed class EntityOptions
     /// </summary>
     public bool IsPaused { get; set; }
 
-    /// <summary>How long a new call of a run waits until concurrent code has repeated the calls of earlier runs.
-    /// It waits longer if those have come late.</summary>
+    /// <summary>How long a run can wait for a recorded call that has needed only replies, before it is stopped.
+    /// </summary>
     internal TimeSpan RerunPatience { get; set; } = TimeSpan.FromSeconds(2);
 
     /// <summary>About how much due work of one kind a shard keeps in memory.</summary>

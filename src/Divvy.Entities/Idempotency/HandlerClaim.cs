@@ -77,7 +77,7 @@ internal sealed class HandlerClaim(
     public async Task FailAsync(Exception failure)
     {
         var attempt = Attempt!;
-        if (attempt.NoteFailure(failure))
+        if (attempt.IsReplayed(failure))
             RequestTelemetry.LogReplayedFailure(homes.Log, EndpointName, LogText.Escape(failure.SafeMessage()));
         await ThrowIfIncompleteAsync(attempt).ConfigureAwait(false);
         await TryAsync(attempt.ReleaseAsync).ConfigureAwait(false);

@@ -72,7 +72,7 @@ internal sealed class IdempotentExchange(HttpContext context, IdempotentEndpoint
             return Results.Empty;
         KeyedRequest.EnterHandler(claim.Attempt);
         receipt?.IsTracking = true;
-        return await handler().ConfigureAwait(false);
+        return await claim.Attempt.Thread.Begin(handler).ConfigureAwait(false);
     }
 
     public void Dispose()

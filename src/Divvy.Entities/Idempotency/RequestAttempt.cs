@@ -27,7 +27,7 @@ internal sealed class RequestAttempt : JournaledCalls, IDisposable
     private int createdIds;
 
     private RequestAttempt(EntityTransport home, RequestName name, Guid id, RecordClient? record, Journal journal)
-        : base(journal, home)
+        : base(journal, home, new(home.Time))
     {
         this.home = home;
         this.name = name;
@@ -105,7 +105,7 @@ internal sealed class RequestAttempt : JournaledCalls, IDisposable
             return;
         }
 
-        if (Stopped is null && TakeForNextRun(hasTimedOut: false) is { } pages)
+        if (Stopped is null && TakeForNextRun() is { } pages)
         {
             await StoreAsync(pages).ConfigureAwait(false);
             ReturnSlots(Inspect(OpenIntents));
@@ -118,6 +118,7 @@ internal sealed class RequestAttempt : JournaledCalls, IDisposable
     {
         renewal?.Dispose();
         End();
+        Thread.End();
         lock (slots)
         {
             slots.ForEach(held => held.Pool.ReturnAfter(held.Slot, Life + EntityOptions.ReceiptMargin));

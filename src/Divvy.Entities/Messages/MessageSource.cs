@@ -65,6 +65,17 @@ internal sealed class MessageSource(Delivery delivery, int index, string sender,
             Outcome.Unavailable, $"The delivery is {age.TotalSeconds:0} s old, or the clocks differ by that much.");
     }
 
+    public override EntityRequest ToRequest(EntityTurn turn) => new()
+    {
+        Delivery = new()
+        {
+            Sender = delivery.Sender,
+            Messages = { message },
+            KeepMs = delivery.KeepMs,
+            Reader = delivery.Reader,
+        },
+    };
+
     /// <summary>The sender stores the attempt.</summary>
     protected override void Retry(EntityTurn turn, WorkTransition next, EntityReply reply) =>
         reply.RetryAfterMs = next.DelayMs;

@@ -21,6 +21,11 @@ internal static partial class EntityLog
             + " its other changes are discarded.")]
     public static partial void ChangeAfterDeletion(ILogger logger, EntityTurn turn);
 
+    [LoggerMessage(
+        Level = LogLevel.Error,
+        Message = "{Turn} has changed other entities, was interrupted, and can be neither finished nor parked. {Cause}")]
+    public static partial void NotFinished(ILogger logger, EntityTurn turn, string cause);
+
     [LoggerMessage(Level = LogLevel.Warning, Message = "Disposing an entity or one of its services failed.")]
     public static partial void DisposeFailed(ILogger logger, Exception failure);
 }

@@ -26,7 +26,10 @@ internal sealed partial class EntityReply : IProtocolMessage
     public bool IsOfVersion => Outcome is Outcome.UnknownMethod or Outcome.Unreadable;
 
     /// <summary>The call, or a call that its method has made, has taken effect or may have.</summary>
-    public bool MayHaveEffect => IsDone || MayHaveRun;
+    public bool MayHaveEffect => HasChanged || MayHaveRun;
+
+    /// <summary>The call has succeeded, and must not run again.</summary>
+    public bool HasChanged => IsDone && !IsUnchanged;
 
     public string Cause => (ErrorType == "" ? Error : $"{ErrorType}: {Error}") + (IsReplayed ? $" {ReplayNote}" : "");
 

@@ -8,7 +8,7 @@ namespace Divvy.Entities.Protocol;
 internal sealed partial class EntityRequest : IProtocolMessage, ICheckpointHolder
 {
     /// <summary>The version of the protocol that requests and replies state.</summary>
-    public const int CurrentProtocol = 2;
+    public const int CurrentProtocol = 3;
 
     /// <summary>The first protocol with journals and request records.</summary>
     public const int RecordsProtocol = 1;
@@ -18,6 +18,10 @@ internal sealed partial class EntityRequest : IProtocolMessage, ICheckpointHolde
 
     /// <summary>The first protocol whose request records have the details of their callers.</summary>
     public const int CallersProtocol = 2;
+
+    /// <summary>The first protocol whose journals have the order of replies, and know calls that changed nothing.
+    /// </summary>
+    public const int OrderProtocol = 3;
 
     /// <summary>No class has this name. Asking whether one of its entities exists returns the record of shapes, and is
     /// a request that earlier releases accept from any caller.</summary>

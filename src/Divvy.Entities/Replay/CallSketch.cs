@@ -38,6 +38,12 @@ internal static class CallSketch
     public static ulong? SubjectOf(ByteString sketch) =>
         sketch.Length % EntryBytes == SubjectBytes ? BinaryPrimitives.ReadUInt64LittleEndian(sketch.Span) : null;
 
+    /// <summary>Compares two calls as they were written, and then with sets and dictionaries in a fixed order. A sorted
+    /// sketch is empty if it equals the other.</summary>
+    public static bool Agree(ByteString first, ByteString firstSorted, ByteString second, ByteString secondSorted) =>
+        Agree(first, second)
+        || Agree(firstSorted.IsEmpty ? first : firstSorted, secondSorted.IsEmpty ? second : secondSorted);
+
     public static bool Agree(ByteString first, ByteString second)
     {
         if (SubjectOf(first) is not { } subject || subject != SubjectOf(second))

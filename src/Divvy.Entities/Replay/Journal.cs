@@ -8,7 +8,8 @@ namespace Divvy.Entities;
 /// <remarks><para>A call that can change something is added before it is sent, and the journal is stored first. So the
 /// stored journal has every call that may have taken effect, and every reply that the code had seen by then.</para>
 /// <para>A later run is bound only by what an effect may depend on. Reads and failures that ended after the last
-/// possible effect had begun are forgotten, so that a retry sees current data and tries a failed call again.</para>
+/// possible effect had begun are forgotten, so that a retry sees current data and tries a failed call again. A call that
+/// has changed nothing counts as a read.</para>
 /// <para>Calls are matched by content and not by position, because concurrent calls can start in any order.</para>
 /// </remarks>
 internal sealed class Journal
@@ -17,6 +18,9 @@ internal sealed class Journal
     /// </summary>
     public const int MaxBytes = 4 << 20;
 
+    /// <summary>The size up to which it takes lists and events. The rest is for the replies of methods.</summary>
+    public const int MaxListedBytes = MaxBytes / 4;
+
     /// <summary>Beyond this size, calls get no sketch, which leaves the space to replies.</summary>
     private const int MaxSketchedBytes = MaxBytes / 4;
 
@@ -24,7 +28,12 @@ internal sealed class Journal
     private readonly UnmatchedSteps? unmatched;
     private readonly HashSet<string> receiptNames = [];
     private readonly HashSet<ByteString>? causes;
+
+    /// <summary>The unmatched changes that have followed a wait for something else than a reply.</summary>
+    private readonly SortedSet<int>? awaited;
+
     private int lastStep = -1;
+    private int replyCount;
     private bool needsRestartEntry;
 
     /// <param name="stored">The pages that earlier runs have stored.</param>
@@ -42,6 +51,8 @@ internal sealed class Journal
         foreach (var step in steps.Values)
         {
             UnmatchedEffects += step.MayHaveEffect ? 1 : 0;
+            if (step is { MayHaveEffect: true, FollowsOutside: true })
+                (awaited ??= []).Add(step.Number);
             if (step.Intent?.Once is { } once)
                 receiptNames.Add(once.Name);
             if (step is { Hash.IsEmpty: false, Intent.Once.Cause: { } cause })
@@ -56,6 +67,12 @@ internal sealed class Journal
     /// <summary>How many calls of earlier runs may have taken effect, and were not yet made by this run.</summary>
     public int UnmatchedEffects { get; private set; }
 
+    /// <summary>The first of those that the code may still make without any reply; null: there is none.</summary>
+    public int? FirstAwaitedEffect => awaited?.Count > 0 ? awaited.Min : null;
+
+    /// <summary>Whether the code may take long to make one of those.</summary>
+    public bool MayAwaitOutside => FirstAwaitedEffect is not null || Pages.LacksOrder;
+
     public bool HasEarlierRuns => unmatched is not null;
 
     public bool HasEffects => Steps.Any(step => step.MayHaveEffect);
@@ -66,11 +83,10 @@ internal sealed class Journal
     /// <summary>Whether a call of an earlier run has passed this cause to its callee.</summary>
     public bool HasCause(ByteString cause) => causes?.Contains(cause) == true;
 
-    /// <summary>Forgets a call that has failed without an effect, so that it can be made again.</summary>
-    public void Erase(JournalStep step)
+    /// <summary>A call that has had no effect is made again, and can pass the same cause.</summary>
+    public void Release(JournalStep? step)
     {
-        Pages.EraseHash(step.Number);
-        if (step.Intent?.Once is { } once)
+        if (step?.Intent?.Once is { } once)
             causes?.Remove(once.Cause);
     }
 
@@ -80,12 +96,9 @@ internal sealed class Journal
         if (unmatched?.Take(call) is not { } step)
             return null;
         UnmatchedEffects -= step.MayHaveEffect ? 1 : 0;
+        awaited?.Remove(step.Number);
         return step;
     }
-
-    /// <summary>The first call of an earlier run that may have taken effect, and that this run has not made.</summary>
-    public int? FindFirstUnmatchedEffect() =>
-        unmatched?.All.Where(step => step.MayHaveEffect).Min(step => (int?)step.Number);
 
     /// <summary>The call whose failure has become an exception, or its cause; null: there is none.</summary>
     public JournalStep? FindCause(Exception? thrown) => thrown is null
@@ -104,48 +117,67 @@ internal sealed class Journal
             Replay(Pages.Entries);
     }
 
-    public void AddRead(CallIdentity call, EntityReply reply, int maxBytes = MaxBytes) =>
-        AddReply(AddCall(new() { ReadHash = call.Hash }, call.Sketch), reply, maxBytes);
+    /// <param name="call">The call.</param>
+    /// <param name="replaces">A step without an effect, which no longer counts.</param>
+    public JournalStep AddRead(CallIdentity call, JournalStep? replaces = null) =>
+        AddCall(new() { ReadHash = call.Hash }, call, replaces);
 
     /// <summary>Adds a call that can change something. Store the journal before sending it.</summary>
-    public JournalStep AddIntent(Intent intent, ByteString? sketch = null) =>
-        AddCall(new() { Intent = intent }, sketch ?? ByteString.Empty);
+    public JournalStep AddIntent(
+        Intent intent, CallIdentity call, bool followsOutside = false, JournalStep? replaces = null)
+    {
+        intent.Hash = call.Hash;
+        return AddCall(new() { Intent = intent, FollowsOutside = followsOutside }, call, replaces);
+    }
 
-    public void AddReply(JournalStep step, EntityReply reply, int maxBytes = MaxBytes)
+    public void AddReply(JournalStep step, EntityReply reply, Giving giving = Giving.InOrder, int maxBytes = MaxBytes)
     {
         if (Pages.Bytes + reply.CalculateSize() > maxBytes)
         {
-            step.End(null, reply.MayHaveEffect, lastStep);
-            Append(new() { Step = step.Number, LostReply = reply.MayHaveEffect });
+            step.End(null, reply.MayHaveEffect, lastStep, giving, replyCount++);
+            Append(new() { Step = step.Number, LostReply = reply.MayHaveEffect, Giving = giving });
             return;
         }
 
-        step.End(reply, reply.MayHaveEffect, lastStep);
+        step.End(reply, reply.MayHaveEffect, lastStep, giving, replyCount++);
         var rest = reply.ToByteArray().AsMemory();
         do
         {
             var part = rest[..Math.Min(rest.Length, Pages.MaxPartBytes)];
             rest = rest[part.Length..];
             var bytes = UnsafeByteOperations.UnsafeWrap(part);
-            Append(new() { Step = step.Number, ReplyPart = bytes, IsLast = rest.IsEmpty });
+            Append(new() { Step = step.Number, ReplyPart = bytes, IsLast = rest.IsEmpty, Giving = giving });
         }
         while (!rest.IsEmpty);
     }
 
-    private JournalStep AddCall(JournalEntry call, ByteString sketch)
+    private JournalStep AddCall(JournalEntry entry, CallIdentity call, JournalStep? replaces)
     {
-        call.Step = lastStep + 1;
-        if (Pages.Bytes < MaxSketchedBytes && call.CalculateSize() + sketch.Length <= Pages.MaxPartBytes)
-            call.Sketch = sketch;
-        Append(call);
-        return Add(call);
+        entry.Step = lastStep + 1;
+        if (replaces is not null)
+            entry.Replaces = replaces.Number;
+        var sketchBytes = call.Sketch.Length + call.SortedSketch.Length;
+        if (Pages.Bytes < MaxSketchedBytes && entry.CalculateSize() + sketchBytes <= Pages.MaxPartBytes)
+        {
+            entry.Sketch = call.Sketch;
+            entry.SortedSketch = call.SortedSketch;
+        }
+
+        Append(entry);
+        return Add(entry);
     }
 
     private JournalStep Add(JournalEntry call)
     {
         lastStep = call.Step;
-        var hash = call.Intent?.Hash ?? call.ReadHash;
-        return steps[call.Step] = new(call.Step, hash, call.Intent) { Sketch = call.Sketch };
+        if (call.HasReplaces && steps.GetValueOrDefault(call.Replaces) is { MayHaveEffect: false })
+            steps.Remove(call.Replaces);
+        return steps[call.Step] = new(call.Step, call.Intent?.Hash ?? call.ReadHash, call.Intent)
+        {
+            Sketch = call.Sketch,
+            SortedSketch = call.SortedSketch,
+            FollowsOutside = call.FollowsOutside,
+        };
     }
 
     private void Append(JournalEntry entry)
@@ -200,10 +232,10 @@ internal sealed class Journal
                 case JournalEntry.KindOneofCase.ReplyPart:
                     reply.Write(entry.ReplyPart.Span);
                     if (entry.IsLast)
-                        EndWith(StepOf(entry), reply);
+                        EndWith(entry, reply);
                     break;
                 case JournalEntry.KindOneofCase.LostReply:
-                    StepOf(entry).End(null, entry.LostReply, lastStep);
+                    StepOf(entry).End(null, entry.LostReply, lastStep, entry.Giving, replyCount++);
                     break;
                 case JournalEntry.KindOneofCase.Restart:
                     ForgetWhatNoEffectDependsOn();
@@ -219,22 +251,24 @@ internal sealed class Journal
     private JournalStep StepOf(JournalEntry entry) => steps.GetValueOrDefault(entry.Step)
         ?? throw new InvalidDataException("The journal has a reply without a call.");
 
-    private void EndWith(JournalStep step, MemoryStream bytes)
+    private void EndWith(JournalEntry entry, MemoryStream bytes)
     {
         var reply = EntityReply.Parser.ParseFrom(bytes.GetBuffer(), 0, (int)bytes.Length);
         bytes.SetLength(0);
-        step.End(reply, reply.MayHaveEffect, lastStep);
+        StepOf(entry).End(reply, reply.MayHaveEffect, lastStep, entry.Giving, replyCount++);
     }
 
     private void ForgetWhatNoEffectDependsOn()
     {
         var lastEffect = Steps.LastOrDefault(step => step.MayHaveEffect)?.Number ?? -1;
-        foreach (var step in Steps.Where(step => step.EndedAfter >= lastEffect).ToList())
+        foreach (var step in Steps.Where(step => step.EndedAfter >= lastEffect || step.Number > lastEffect).ToList())
         {
-            if (!step.MayHaveEffect)
-                steps.Remove(step.Number);
-            else if (step.IsOpen)
+            // Such a read stays without its reply, so that the next run does not get that before the effect either.
+            var isEarlierRead = step.Intent is null && step.Number < lastEffect;
+            if (step.IsOpen || isEarlierRead)
                 step.Reopen();
+            else if (!step.MayHaveEffect)
+                steps.Remove(step.Number);
         }
     }
 }

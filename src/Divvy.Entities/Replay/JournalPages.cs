@@ -16,9 +16,6 @@ internal sealed class JournalPages(List<JournalPage> stored, int maxPageBytes)
     private int lastPageBytes = stored.LastOrDefault()?.CalculateSize() ?? 0;
     private int? firstChanged;
 
-    /// <summary>The pages that were changed in place.</summary>
-    private SortedSet<int>? edited;
-
     /// <summary>The last page after a cut. It must be stored before a page that it has linked is used again.</summary>
     private (int Index, ByteString Bytes)? unlinked;
 
@@ -33,31 +30,11 @@ internal sealed class JournalPages(List<JournalPage> stored, int maxPageBytes)
     /// <summary>Whether version 0.3.0 has begun the journal.</summary>
     public bool IsOfOlderVersion { get; } = stored is [{ Protocol: 0 }, ..];
 
-    public FailedRun? FailedRun
-    {
-        get => pages.FirstOrDefault()?.FailedRun;
-        set
-        {
-            pages[0].FailedRun = value;
-            (edited ??= []).Add(0);
-        }
-    }
+    /// <summary>Whether a version has begun it that does not record what its calls have waited for.</summary>
+    public bool LacksOrder { get; } = stored is [{ Protocol: < EntityRequest.OrderProtocol }, ..];
 
-    /// <summary>Removes the hash of a step, so that no call matches it.</summary>
-    public void EraseHash(int step)
-    {
-        foreach (var (index, page) in pages.Index())
-        {
-            foreach (var entry in page.Entries.Where(entry => entry.Step == step && entry.IsCall))
-            {
-                if (entry.Intent is { } intent)
-                    intent.Hash = ByteString.Empty;
-                else
-                    entry.ReadHash = ByteString.Empty;
-                (edited ??= []).Add(index);
-            }
-        }
-    }
+    /// <summary>Has all pages stored again with the next change.</summary>
+    public void ChangeAll() => firstChanged = 0;
 
     /// <summary>Keeps only the first entries, and adds some others. False: one write of a page cannot do that.
     /// </summary>
@@ -67,7 +44,6 @@ internal sealed class JournalPages(List<JournalPage> stored, int maxPageBytes)
         for (; count > pages[index].Entries.Count; index++)
             count -= pages[index].Entries.Count;
         var last = new JournalPage { Entries = { pages[index].Entries.Take(count), moved } };
-        last.FailedRun = pages[index].FailedRun;
         last.Protocol = pages[index].Protocol;
         if (moved.Count > 0 && last.CalculateSize() + Framing > maxPageBytes)
             return false;
@@ -104,14 +80,11 @@ internal sealed class JournalPages(List<JournalPage> stored, int maxPageBytes)
         var first = firstChanged ?? pages.Count;
         if (unlinked?.Index < pages.Count - 1)
             changed.Add(unlinked.Value);
-        if (edited is not null)
-            changed.AddRange(edited.Where(index => index < first).Select(Serialize));
         for (var index = first + 1; index < pages.Count; index++)
             changed.Add(Serialize(index));
         if (first < pages.Count)
             changed.Add(Serialize(first));
         firstChanged = null;
-        edited = null;
         unlinked = null;
         return changed;
     }

@@ -16,6 +16,13 @@ internal sealed class JournalStep(int number, ByteString hash, Intent? intent)
     /// <summary>Its <see cref="CallSketch"/>; empty: it has none.</summary>
     public ByteString Sketch { get; init; } = ByteString.Empty;
 
+    /// <inheritdoc cref="CallIdentity.SortedSketch"/>
+    public ByteString SortedSketch { get; init; } = ByteString.Empty;
+
+    /// <summary>Its run had also waited for something else than a reply, so a later run may take long to make it.
+    /// </summary>
+    public bool FollowsOutside { get; init; }
+
     public Intent? Intent => intent;
 
     /// <summary>Null: no reply is recorded, or it was too large.</summary>
@@ -24,8 +31,16 @@ internal sealed class JournalStep(int number, ByteString hash, Intent? intent)
     /// <summary>The call has ended, but its reply did not fit into the journal.</summary>
     public bool IsLost { get; private set; }
 
-    /// <summary>The last step that had begun when this one ended; -1: it has not ended.</summary>
+    /// <summary>The last step that cannot depend on its outcome; -1: it has not ended.</summary>
     public int EndedAfter { get; private set; } = -1;
+
+    /// <summary>The last step that had begun when the code got its reply.</summary>
+    public int GivenAfter { get; private set; }
+
+    /// <summary>Orders the replies.</summary>
+    public int Position { get; private set; }
+
+    public Giving Giving { get; private set; }
 
     public bool MayHaveEffect { get; private set; } = intent is not null;
 
@@ -35,18 +50,24 @@ internal sealed class JournalStep(int number, ByteString hash, Intent? intent)
     /// <summary>This run has got the failure of an earlier one.</summary>
     public bool IsReplayedFailure { get; set; }
 
-    public void End(EntityReply? reply, bool mayHaveEffect, int lastStep)
+    public void End(EntityReply? reply, bool mayHaveEffect, int lastStep, Giving giving, int position)
     {
+        if (Giving != Giving.Withheld)
+            EndedAfter = lastStep;
+        GivenAfter = lastStep;
+        Giving = giving;
+        Position = position;
         Reply = reply;
         IsLost = reply is null;
         MayHaveEffect = intent is not null && mayHaveEffect;
-        EndedAfter = lastStep;
     }
 
-    /// <summary>Forgets a failure whose outcome is unknown.</summary>
+    /// <summary>Forgets the reply of a read, or a failure whose outcome is unknown.</summary>
     public void Reopen()
     {
         Reply = null;
+        IsLost = false;
+        Giving = default;
         EndedAfter = -1;
     }
 }

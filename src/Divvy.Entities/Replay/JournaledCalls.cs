@@ -7,24 +7,32 @@ namespace Divvy.Entities;
 
 /// <summary>Makes the calls of one run of a turn or request through its <see cref="Journal"/> (E13 in
 /// docs/design/entities.md). A subclass names the calls and stores the journal. Thread-safe.</summary>
-/// <remarks>A run owns its calls (E24). Those that its code has begun are sent before it ends, awaited or not, and
-/// after that no more are accepted.</remarks>
+/// <remarks><para>A call is matched or added at the moment at which the code makes it, and the code gets its reply from
+/// the <see cref="RunThread"/>. So the journal has both in the order in which the code has seen them.</para>
+/// <para>A run owns its calls (E24). Those that its code has begun are sent before it ends, awaited or not, and after
+/// that no more are accepted.</para></remarks>
 internal abstract class JournaledCalls
 {
-    /// <summary>The size of a journal up to which it takes lists and events. The rest is for the replies of methods.
-    /// </summary>
-    private const int MaxListed = Journal.MaxBytes / 4;
+    private const string Advice = " Create identifiers with NewId, and keep the time and random values out of calls."
+        + " After an exception, other turns can change the state before the next attempt.";
 
     private readonly Lock gate = new();
     private readonly Dictionary<string, int> counts = [];
     private readonly Causes causes = new();
     private readonly Journal journal;
-    private readonly ReplayProgress progress;
+    private readonly ReplyQueue replies;
+    private readonly RunThread thread;
+    private readonly EntityTransport home;
+
+    /// <summary>New changes, which are allowed only when the run has made all recorded ones.</summary>
+    private readonly Queue<PendingReply> waiting = [];
+
+    private List<PendingReply>? toSend;
     private Task lastWrite = Task.CompletedTask;
     private volatile Exception? stopped;
     private TaskCompletionSource? allSent;
-    private JournalStep? cause;
-    private ReadOrder? readOrder;
+    private ITimer? patience;
+    private int? outsideEventsAtFirstCall;
     private int unsent;
     private bool hasCodeEnded;
     private volatile bool hasEnded;
@@ -34,12 +42,17 @@ internal abstract class JournaledCalls
 
     /// <param name="journal">What earlier runs have done.</param>
     /// <param name="home">The namespace that stores the journal.</param>
-    /// <param name="ranFor">How long the code has run already.</param>
-    protected JournaledCalls(Journal journal, EntityTransport home, TimeSpan ranFor = default)
+    /// <param name="thread">Runs the code.</param>
+    protected JournaledCalls(Journal journal, EntityTransport home, RunThread thread)
     {
         this.journal = journal;
-        progress = new(journal, gate, home, ranFor);
+        this.home = home;
+        this.thread = thread;
+        replies = new(journal);
+        thread.TakeReply = TakeReply;
     }
+
+    public RunThread Thread => thread;
 
     /// <summary>Why the run must not continue, even if its code has caught that exception; null: it may.</summary>
     public Exception? Stopped => stopped;
@@ -53,53 +66,61 @@ internal abstract class JournaledCalls
     /// <summary>What the messages call the code that runs.</summary>
     protected abstract string Subject { get; }
 
+    /// <summary>The code waits for Divvy, and Divvy for a recorded call.</summary>
+    private bool IsStalled =>
+        journal.UnmatchedEffects > 0 && replies.InFlight == 0 && (waiting.Count > 0 || !replies.IsEmpty);
+
     /// <summary>Makes a call, or returns the reply that an earlier run has got. A failure is a reply too.</summary>
     /// <exception cref="EntityException">The run has left the path of an earlier one.</exception>
     public async ValueTask<EntityReply> CallAsync(OutgoingCall call, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
-        if (!TryAccept(ref call))
+        // What follows is Divvy's own code. The caller gets its context back when this method returns.
+        SynchronizationContext.SetSynchronizationContext(null);
+        var pending = new PendingReply(call, call.ToIdentity(journal.HasEarlierRuns), cancellation);
+        if (!TryAccept(pending))
             return await call.SendAfterRunAsync(Subject, cancellation).ConfigureAwait(false);
-        Task<EntityReply> sent;
-        try
-        {
-            await PrepareAsync().ConfigureAwait(false);
-            sent = await BeginAsync(call, cancellation).ConfigureAwait(false);
-        }
-        finally
-        {
-            NoteSent();
-        }
-
-        var reply = await sent.ConfigureAwait(false);
+        Continue();
+        var reply = await pending.Given.WaitAsync(cancellation).ConfigureAwait(false);
         if (!reply.HasEraEnded)
             return reply;
         // What has stopped the run earlier does not say whether this call may have run.
         var failure = ExceptionOfEndedEra(reply);
-        stopped ??= failure;
+        StopWith(failure);
         throw failure;
     }
 
     /// <summary>The code has returned or thrown. Completes when the calls that it has begun are on their way.</summary>
     public Task SendRemainingAsync()
     {
+        Task sent;
         lock (gate)
         {
             hasCodeEnded = true;
-            progress.NoteEnd();
+            Open();
             if (unsent > 0)
                 allSent ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
-            return allSent?.Task ?? Task.CompletedTask;
+            sent = allSent?.Task ?? Task.CompletedTask;
         }
+
+        Continue();
+        return sent;
     }
 
-    /// <summary>The code has thrown an exception. Returns whether that is the replayed failure of a call.</summary>
-    public bool NoteFailure(Exception thrown)
+    /// <summary>Whether an exception that the code has thrown is the replayed failure of a call.</summary>
+    public bool IsReplayed(Exception thrown) => Inspect(journal => journal.FindCause(thrown))?.IsReplayedFailure == true;
+
+    /// <summary>The time is up. Stops the run if it is waiting for a recorded call.</summary>
+    public void StopIfStalled()
     {
         lock (gate)
         {
-            cause = journal.FindCause(thrown);
-            return cause?.IsReplayedFailure == true;
+            if (!IsStalled || replies.IsOpen)
+                return;
+            Stop(waiting.TryPeek(out var next)
+                ? $"The call {next.Call} was not made, because an earlier run of {Subject} has made another call"
+                    + $" instead, so its outcome is unknown.{Advice}"
+                : DescribeMissingCall());
         }
     }
 
@@ -110,11 +131,7 @@ internal abstract class JournaledCalls
     {
         ThrowIfStopped();
         if (Inspect(static journal => journal.UnmatchedEffects > 0))
-        {
-            throw Stop(
-                $"An earlier run of {Subject} has made a call that this run has not made, so its outcome is unknown."
-                    + " Base decisions only on the arguments, the state and the results of calls.");
-        }
+            throw Stop(DescribeMissingCall());
     }
 
     /// <summary>Waits for what must precede any call.</summary>
@@ -130,7 +147,7 @@ internal abstract class JournaledCalls
     protected abstract ValueTask<EntityReply> SendAsync(
         OutgoingCall call, Intent intent, bool isResent, CancellationToken cancellation);
 
-    /// <summary>Stores pages in the given order, and returns when they are durable.</summary>
+    /// <summary>Stores pages in the given order, and returns when they are durable. It precedes each change.</summary>
     protected abstract Task StoreAsync(List<(int Index, ByteString Bytes)> pages);
 
     /// <summary>Names the receipt of the next call to a target. Calls are counted by target, because calls to different
@@ -169,23 +186,28 @@ internal abstract class JournaledCalls
             return read(journal);
     }
 
-    /// <summary>From here on, nothing is added to the journal.</summary>
+    /// <summary>Records the replies that have arrived. From here on, nothing is added to the journal.</summary>
     protected void End()
     {
         lock (gate)
+        {
+            Open();
+            List<PendingReply> left = [];
+            while (replies.Take(records: !hasEnded) is { } call)
+                left.Add(call);
             hasEnded = true;
+            left.ForEach(call => ThreadPool.UnsafeQueueUserWorkItem(static one => one.Give(), call, false));
+        }
     }
 
     /// <summary>The pages that a run that has failed and ended leaves for the next; null: none can be stored.</summary>
-    /// <param name="hasTimedOut">The next run has no time to hold back failures for long.</param>
-    protected List<(int Index, ByteString Bytes)>? TakeForNextRun(bool hasTimedOut)
+    protected List<(int Index, ByteString Bytes)>? TakeForNextRun()
     {
         lock (gate)
         {
             if (isInDoubt || journal.Pages.Count == 0)
                 return null;
             journal.Trim();
-            journal.Pages.FailedRun = progress.DescribeFailure(hasTimedOut ? null : cause);
             return journal.Pages.TakeChanged();
         }
     }
@@ -206,7 +228,7 @@ internal abstract class JournaledCalls
             }
             catch (Exception failure)
             {
-                stopped ??= failure;
+                StopWith(failure);
                 throw;
             }
             finally
@@ -218,7 +240,7 @@ internal abstract class JournaledCalls
 
     /// <summary>Stops the run with an unknown outcome, and returns the exception to throw.</summary>
     protected Exception Stop(string error) =>
-        stopped ??= new EntityException(error, EntityReply.Unknown(error), mayHaveRun: true);
+        StopWith(new EntityException(error, EntityReply.Unknown(error), mayHaveRun: true));
 
     protected void ThrowIfStopped()
     {
@@ -228,163 +250,289 @@ internal abstract class JournaledCalls
 
     private static string KindOf(OutgoingCall call) => $"call/{call.Call.Invocation.Method}/{call.Target}";
 
-    /// <summary>It numbers the call before any wait, after which concurrent calls continue in any order.</summary>
-    private bool TryAccept(ref OutgoingCall call)
+    private string DescribeMissingCall() =>
+        $"An earlier run of {Subject} has made a call that this run has not made, so its outcome is unknown.{Advice}";
+
+    private Exception StopWith(Exception reason)
+    {
+        lock (gate)
+        {
+            stopped ??= reason;
+            Open();
+            thread.Wake();
+            return stopped;
+        }
+    }
+
+    /// <summary>The run is over or stopped, so nothing waits for a recorded call any longer.</summary>
+    private void Open()
+    {
+        replies.IsOpen = true;
+        StopWaiting();
+        while (waiting.TryDequeue(out var call))
+            Fail(call, stopped ?? call.Call.RejectAfterRun(Subject));
+    }
+
+    private void StopWaiting()
+    {
+        patience?.Dispose();
+        patience = null;
+    }
+
+    private void Fail(PendingReply call, Exception failure)
+    {
+        call.Failure = failure;
+        replies.AddArrived(call, thread.OutsideEvents);
+    }
+
+    private bool TryAccept(PendingReply call)
     {
         lock (gate)
         {
             if (hasCodeEnded || hasEnded)
                 return false;
-            unsent++;
-            if (!call.IsReadOnly)
-                call = call with { Ordinal = causes.Count(KindOf(call)) };
+            ThrowIfStopped();
+            thread.NoteCall();
+            outsideEventsAtFirstCall ??= thread.OutsideEvents;
+            if (!call.Call.IsReadOnly)
+                Number(call);
+            var unmatched = journal.UnmatchedEffects;
+            Route(call, journal.Match(call.Identity));
+            if (journal.UnmatchedEffects < unmatched)
+                StopWaiting();
+            if (journal.UnmatchedEffects == 0 && journal.HasEarlierRuns)
+                BeginWaitingCalls();
             return true;
         }
     }
 
-    private void NoteSent()
-    {
-        lock (gate)
-        {
-            if (--unsent == 0)
-                allSent?.SetResult();
-        }
-    }
+    private void Number(PendingReply call) => call.Call = call.Call with { Ordinal = causes.Count(KindOf(call.Call)) };
 
-    /// <summary>Sends a call if it needs to be sent, and returns its future reply.</summary>
-    private async ValueTask<Task<EntityReply>> BeginAsync(OutgoingCall call, CancellationToken cancellation)
+    private void Route(PendingReply call, JournalStep? recorded)
     {
-        ThrowIfStopped();
-        var identity = call.ToIdentity(journal.HasEarlierRuns);
-        if (Match(identity) is { } recorded)
+        if (recorded is { IsLost: false, Reply: not null })
+        {
+            replies.AddRecorded(call, recorded);
+        }
+        else if (recorded is { IsLost: true })
         {
             // A long list is read again. If it has changed, the calls that depend on it do not match.
-            if (recorded.IsLost && call is { Operation: not null, IsReadOnly: true })
-                return call.SendAloneAsync(cancellation).AsTask();
-            if (recorded.IsLost)
-                throw Stop($"The reply to {call} in an earlier run of {Subject} was too large to keep.");
-            if (recorded.Reply is { IsDone: false })
-                recorded.IsReplayedFailure = !await progress.MayRetryAsync(recorded).ConfigureAwait(false);
-            if (recorded.Reply is { } reply && (reply.IsDone || recorded.IsReplayedFailure))
-                return Task.FromResult(reply);
+            if (call.Call is not { Operation: not null, IsReadOnly: true })
+                throw Stop($"The reply to {call.Call} in an earlier run of {Subject} was too large to keep.");
+            call.IsUnordered = true;
+            Send(call, step: null);
+        }
+        else
+        {
+            call.Recorded = recorded;
+            Begin(call);
+        }
+    }
+
+    private void BeginWaitingCalls()
+    {
+        replies.TakeUndecided().ForEach(Begin);
+        while (waiting.TryDequeue(out var call))
+            Begin(call);
+    }
+
+    /// <summary>Begins a call for which the journal has no reply that counts.</summary>
+    private void Begin(PendingReply call)
+    {
+        if (call.Recorded is { MayHaveEffect: true } open)
+        {
             // The earlier run may have sent this call. Under its stored intent, the callee recognizes it as a retry.
-            if (recorded.MayHaveEffect)
-                return SendAsync(call, recorded, isResent: true, cancellation);
+            call.IsResent = true;
+            Send(call, open);
+        }
+        else if (call.Call.IsReadOnly)
+        {
+            call.IsUnordered = call.Recorded is null && journal.UnmatchedEffects > 0;
+            Send(call, journal.AddRead(call.Identity, call.Recorded));
+        }
+        else if (call.Call.Operation is not null && IsOfOlderVersion)
+        {
+            // That version has not recorded such a request, so it is no sign of another path.
+            call.IsUnordered = true;
+            Send(call, step: null);
+        }
+        else if (journal.UnmatchedEffects > 0)
+        {
+            waiting.Enqueue(call);
+        }
+        else
+        {
+            BeginChange(call);
+        }
+    }
+
+    private void BeginChange(PendingReply call)
+    {
+        Intent intent;
+        try
+        {
+            call.Cancellation.ThrowIfCancellationRequested();
+            journal.Release(call.Recorded);
+            intent = call.Call.Operation is null
+                ? Describe(call.Call)
+                : new() { Once = new(), Number = call.Call.Transport.Random.NextInt64() };
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            Fail(call, failure);
+            return;
+        }
+
+        replies.NoteChange(thread.OutsideEvents);
+        var followsOutside = thread.OutsideEvents != outsideEventsAtFirstCall;
+        Send(call, journal.AddIntent(intent, call.Identity, followsOutside, call.Recorded));
+    }
+
+    private void Send(PendingReply call, JournalStep? step)
+    {
+        call.Step = step;
+        call.Reply = null;
+        replies.NoteSent();
+        unsent++;
+        (toSend ??= []).Add(call);
+    }
+
+    /// <summary>Does what was decided under the lock.</summary>
+    private void Continue()
+    {
+        List<PendingReply>? calls;
+        lock (gate)
+        {
+            calls = toSend;
+            toSend = null;
+            if (!replies.IsEmpty || waiting.Count > 0)
+                thread.Wake();
+        }
+
+        calls?.ForEach(call => _ = ExchangeAsync(call));
+    }
+
+    /// <summary>The code cannot continue without a reply.</summary>
+    private Action? TakeReply()
+    {
+        lock (gate)
+        {
+            if (replies.Take(records: !hasEnded) is { } call)
+                return call.Give;
+            // This is the only clock of the replay. It decides nothing but when a run that has left its path is told.
+            if (IsStalled && !replies.IsOpen)
+            {
+                var limit = journal.MayAwaitOutside ? home.Options.TurnTimeout : home.Options.RerunPatience;
+                patience ??= home.Time.CreateTimer(_ => StopIfStalled(), null, limit, Timeout.InfiniteTimeSpan);
+            }
+
+            return null;
+        }
+    }
+
+    private async Task ExchangeAsync(PendingReply call)
+    {
+        try
+        {
+            call.Reply = await (await LeaveAsync(call).ConfigureAwait(false)).ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            call.Failure = failure;
+        }
+
+        lock (gate)
+        {
+            replies.NoteReturned();
+            StopWaiting();
+            if (call.Reply?.Outcome == Outcome.NeedsSlot)
+                BeginAsChange(call);
+            else
+                replies.AddArrived(call, thread.OutsideEvents);
+        }
+
+        Continue();
+    }
+
+    /// <summary>The owner's version of a method that was read is not read-only.</summary>
+    private void BeginAsChange(PendingReply call)
+    {
+        call.Call = call.Call with { IsReadOnly = false };
+        if (replies.IsOpen)
+        {
+            Fail(call, stopped ?? call.Call.RejectAfterRun(Subject));
+            return;
+        }
+
+        call.Recorded = call.Step;
+        Number(call);
+        Begin(call);
+    }
+
+    /// <summary>Sends a call, and returns its future reply.</summary>
+    private async Task<Task<EntityReply>> LeaveAsync(PendingReply call)
+    {
+        try
+        {
+            if (call.Step?.Intent is { } intent)
+            {
+                // The intent is durable before the call leaves. Otherwise a crash could lose the only evidence of a
+                // call that has taken effect, and the next run would make it again.
+                await SaveAsync(call).ConfigureAwait(false);
+                return ChangeAsync(call, intent);
+            }
+
+            await PrepareAsync().ConfigureAwait(false);
+            var reading = call.Call.Operation is null
+                ? call.Call.Transport.ReadAsync(call.Call, mayWrite: false, call.Cancellation)
+                : call.Call.SendAloneAsync(call.Cancellation);
+            return reading.AsTask();
+        }
+        finally
+        {
             lock (gate)
-                journal.Erase(recorded);
-        }
-
-        if (call.IsReadOnly)
-            return ReadAsync(call, identity, cancellation);
-        // That version has not recorded such a request, so it is no sign of another path.
-        if (call.Operation is not null && IsOfOlderVersion)
-            return call.SendAloneAsync(cancellation).AsTask();
-        await AwaitRecordedCallsAsync(call).ConfigureAwait(false);
-        var step = AddIntent(call, identity);
-        // The intent is durable before the call leaves. Otherwise a crash could lose the only evidence of a call that
-        // has taken effect, and the next run would make it again.
-        await SaveAsync(step).ConfigureAwait(false);
-        return SendAsync(call, step, isResent: false, cancellation);
-    }
-
-    private JournalStep? Match(CallIdentity identity)
-    {
-        lock (gate)
-        {
-            var step = journal.Match(identity);
-            progress.NoteCall(step);
-            return step;
-        }
-    }
-
-    private async Task<EntityReply> ReadAsync(OutgoingCall call, CallIdentity identity, CancellationToken cancellation)
-    {
-        using (var place = LazyInitializer.EnsureInitialized(ref readOrder, static () => new()).Enter(identity.Hash))
-        {
-            var reading = call.Operation?.Invoke(0, cancellation)
-                ?? call.Transport.ReadAsync(call, mayWrite: false, cancellation);
-            var reply = await reading.ConfigureAwait(false);
-            // Equal reads are matched by their order in the journal, so they are recorded in the order in which they
-            // began.
-            await place.Previous.WaitAsync(cancellation).ConfigureAwait(false);
-            var maxBytes = call.Operation is null ? Journal.MaxBytes : MaxListed;
-            if (reply.Outcome != Outcome.NeedsSlot)
-                return Record(reply, () => journal.AddRead(identity, reply, maxBytes));
-        }
-
-        return await CallAsync(call with { IsReadOnly = false }, cancellation).ConfigureAwait(false);
-    }
-
-    /// <summary>A new call is allowed only when the run has made all earlier calls again. A concurrent branch of the
-    /// code may be about to make them, so the call waits for it.</summary>
-    private async ValueTask AwaitRecordedCallsAsync(OutgoingCall call)
-    {
-        var areMade = await progress.WaitForRecordedCallsAsync().ConfigureAwait(false) ?? throw Stop(
-            $"The call {call} was not made, because an earlier run of {Subject} has made another call instead, so"
-                + " its outcome is unknown. Create identifiers with NewId, and keep the time and random values out"
-                + " of the arguments of calls.");
-        if (!areMade && Inspect(static journal => journal.UnmatchedEffects > 0))
-            throw call.RejectAfterRun(Subject);
-    }
-
-    private JournalStep AddIntent(OutgoingCall call, CallIdentity identity)
-    {
-        lock (gate)
-        {
-            ThrowIfStopped();
-            if (hasEnded)
-                throw call.RejectAfterRun(Subject);
-            var intent = call.Operation is null
-                ? Describe(call)
-                : new() { Once = new(), Number = call.Transport.Random.NextInt64() };
-            intent.Hash = identity.Hash;
-            var step = journal.AddIntent(intent, identity.Sketch);
-            progress.NoteIntent(step);
-            return step;
+            {
+                if (--unsent == 0)
+                    allSent?.TrySetResult();
+            }
         }
     }
 
     /// <summary>Concurrent calls share a write: the first one to get its turn stores the intents of all.</summary>
-    private async ValueTask SaveAsync(JournalStep step)
+    private async ValueTask SaveAsync(PendingReply call)
     {
         try
         {
             await WriteInOrderAsync(async () =>
             {
+                await PrepareAsync().ConfigureAwait(false);
                 ThrowIfStopped();
                 isInDoubt = true;
                 await StoreAsync(Inspect(static journal => journal.Pages.TakeChanged())).ConfigureAwait(false);
                 isInDoubt = false;
             }).ConfigureAwait(false);
         }
-        catch
+        catch when (!call.IsResent)
         {
             var failure = EntityReply.Failed(Outcome.Unavailable, "The call was not sent.");
-            Record(failure, () => journal.AddReply(step, failure));
+            lock (gate)
+            {
+                if (!hasEnded)
+                    journal.AddReply(call.Step!, failure, Giving.InOrder);
+            }
+
             throw;
         }
     }
 
-    private async Task<EntityReply> SendAsync(
-        OutgoingCall call, JournalStep step, bool isResent, CancellationToken cancellation)
+    private async Task<EntityReply> ChangeAsync(PendingReply pending, Intent intent)
     {
+        var call = pending.Call;
         if (hasEnded)
             throw call.RejectAfterRun(Subject);
-        var intent = step.Intent!;
-        var reply = await (call.Operation?.Invoke(intent.Number, cancellation)
-            ?? SendAsync(call, intent, isResent, cancellation)).ConfigureAwait(false);
-        reply.MayHaveRun |= call.Operation is not null && !reply.IsDone && (isResent || !reply.IsFault);
-        return Record(reply, () => journal.AddReply(step, reply));
-    }
-
-    private EntityReply Record(EntityReply reply, Action add)
-    {
-        lock (gate)
-        {
-            if (!hasEnded)
-                add();
-        }
-
+        var reply = await (call.Operation?.Invoke(intent.Number, pending.Cancellation)
+            ?? SendAsync(call, intent, pending.IsResent, pending.Cancellation)).ConfigureAwait(false);
+        reply.MayHaveRun |= call.Operation is not null && !reply.IsDone && (pending.IsResent || !reply.IsFault);
         return reply;
     }
 }

@@ -12,25 +12,39 @@ namespace Divvy.Entities;
 
 /// <summary>Computes the <see cref="CallSketch"/> of a call. The elements of a collection share a path, enums count by
 /// their names, and computed members do not count. Sketches are stored, so its results must never change.</summary>
-internal readonly struct SketchWriter()
+internal sealed class SketchWriter(bool sorts)
 {
     private const ulong Present = 1;
 
     private readonly SortedList<uint, ulong> digests = [];
 
-    /// <summary>Returns an empty sketch if the types are not known, or the arguments do not fit them.</summary>
+    /// <summary>It has met a set or dictionary that has more than one order.</summary>
+    private bool hasUnordered;
+
+    /// <summary>Returns an empty sketch if the types are not known, or the arguments do not fit them. The second result
+    /// is the <see cref="CallIdentity.SortedSketch"/>.</summary>
     /// <param name="subject">All that identifies the call apart from its arguments.</param>
     /// <param name="invocation">The arguments.</param>
     /// <param name="parameters">Their types; null: they are not known.</param>
     /// <param name="serializer">A <see cref="ShapeCodec"/> if the arguments are in their stored form.</param>
-    public static ByteString Write(
+    public static (ByteString Sketch, ByteString Sorted) Write(
+        string subject, Invocation invocation, IReadOnlyList<StoredMember>? parameters, IShardCallSerializer serializer)
+    {
+        var writer = new SketchWriter(sorts: false);
+        var sketch = writer.WriteCall(subject, invocation, parameters, serializer);
+        if (!writer.hasUnordered)
+            return (sketch, ByteString.Empty);
+        var sorted = new SketchWriter(sorts: true).WriteCall(subject, invocation, parameters, serializer);
+        return (sketch, sorted == sketch ? ByteString.Empty : sorted);
+    }
+
+    private ByteString WriteCall(
         string subject, Invocation invocation, IReadOnlyList<StoredMember>? parameters, IShardCallSerializer serializer)
     {
         if (parameters is null)
             return ByteString.Empty;
         var codec = serializer as ShapeCodec;
         var plans = SketchPlans.For(codec?.Plain ?? serializer);
-        var writer = new SketchWriter();
         try
         {
             for (var index = 0; index < invocation.Arguments.Count; index++)
@@ -39,7 +53,7 @@ internal readonly struct SketchWriter()
                 var type = index < parameters.Count ? parameters[index].Type : null;
                 if (type is not null && codec?.Needs(type, Translation.ReadArgument) == true)
                     bytes = codec.Translate(bytes.Span, type, Translation.ReadArgument).ToArray();
-                writer.AddArgument((ulong)index, bytes, type is null ? plans.Opaque : plans.Of(type));
+                AddArgument((ulong)index, bytes, type is null ? plans.Opaque : plans.Of(type));
             }
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
@@ -47,7 +61,7 @@ internal readonly struct SketchWriter()
             // The method reports an argument that cannot be read, or whose migration throws.
             return ByteString.Empty;
         }
-        return CallSketch.Of(KeyHash.Of(subject), writer.digests);
+        return CallSketch.Of(KeyHash.Of(subject), digests);
     }
 
     private static ulong Mix(ulong first, ulong second)
@@ -61,6 +75,12 @@ internal readonly struct SketchWriter()
     private static ulong HashOf(JsonElement json) => KeyHash.Of(JsonMarshal.GetRawUtf8Value(json));
 
     private static ulong HashOfName(JsonProperty member) => KeyHash.Of(JsonMarshal.GetRawUtf8PropertyName(member));
+
+    private IEnumerable<T> InOrder<T>(IEnumerable<T> items, Func<T, ulong> hashOf)
+    {
+        hasUnordered |= items.Skip(1).Any();
+        return sorts ? items.OrderBy(hashOf) : items;
+    }
 
     private void Add(ulong path, ulong value)
     {
@@ -91,12 +111,13 @@ internal readonly struct SketchWriter()
                 break;
             case (TypeKind.List, JsonValueKind.Array):
                 Add(path, (ulong)json.GetArrayLength());
-                foreach (var element in json.EnumerateArray())
+                var isSet = plan.Shape.Form == TypeShape.Set;
+                foreach (var element in isSet ? InOrder(json.EnumerateArray(), HashOf) : json.EnumerateArray())
                     AddValue(path, element, plan.Element);
                 break;
             case (TypeKind.Dictionary, JsonValueKind.Object):
                 Add(path, (ulong)json.GetPropertyCount());
-                foreach (var entry in json.EnumerateObject())
+                foreach (var entry in InOrder(json.EnumerateObject(), HashOfName))
                 {
                     Add(path, HashOfName(entry));
                     AddValue(path, entry.Value, plan.Element);

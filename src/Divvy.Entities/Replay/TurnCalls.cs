@@ -6,8 +6,8 @@ using Google.Protobuf;
 
 namespace Divvy.Entities;
 
-/// <summary>The calls that a turn makes. Their journal is stored with the calling entity until the turn has succeeded,
-/// unless the only process that can run the turn again keeps it. Thread-safe.</summary>
+/// <summary>The calls that a turn makes. Their journal is stored with the calling entity until the turn has succeeded
+/// or can no longer run. Thread-safe.</summary>
 /// <remarks>The callee keeps a receipt under a name that the lane of the turn reuses for its next turn, so a busy
 /// sender or timer costs the callee one value and not one for each call.</remarks>
 internal sealed class TurnCalls : JournaledCalls
@@ -19,46 +19,53 @@ internal sealed class TurnCalls : JournaledCalls
     private readonly TurnIdentity identity;
     private readonly StoredJournal stored;
 
-    /// <summary>All pages expire together, so that none is ever missing.</summary>
-    private readonly long expiresMs;
+    /// <summary>For how long it can run again after a failure; null: without a limit.</summary>
+    private readonly TimeSpan? window;
 
     private string? lane;
+    private long? expiresMs;
     private bool hasUnsavedReplies;
 
-    /// <summary>The store has the journal, or may have it. The caller's copy then no longer counts.</summary>
+    /// <summary>The store has the journal, or may have it.</summary>
     private volatile bool isInStore;
 
-    private TurnCalls(
-        EntityTurn turn, StoredJournal stored, List<JournalPage> pages, long? storedExpiresMs, TimeSpan ranFor)
-        : base(new(pages, StoredJournal.PageBytes(turn.Context.Store.MaxValueBytes)), turn.Context.Transport, ranFor)
+    private volatile bool hasMark;
+
+    private TurnCalls(EntityTurn turn, StoredJournal stored, List<JournalPage> pages)
+        : base(Open(turn, pages), turn.Context.Transport, turn.Thread)
     {
         this.turn = turn;
         this.stored = stored;
         identity = turn.Source.Identity;
-        var window = turn.Source.RerunWindow(turn.Context.Options);
-        expiresMs = storedExpiresMs ?? (window is { } life ? turn.Context.ExpiryAfter(life, turn.Key) : 0);
+        window = turn.Source.RerunWindow(turn.Context.Options);
     }
+
+    /// <summary>This run has stored a <see cref="BegunMark"/>, or may have.</summary>
+    public bool HasMark => hasMark;
 
     protected override string Subject => turn.ToString();
 
+    /// <summary>Until the turn has ended, its pages must outlast an outage.</summary>
+    private long ExpiresMs =>
+        expiresMs ??= window is { } life ? turn.Context.ExpiryAfter(BegunMark.Life, turn.Key) + Ms(life) : 0;
+
     /// <summary>For a turn that has no journal yet, when its method makes the first call.</summary>
-    public static TurnCalls Begin(EntityTurn turn) =>
-        new(turn, JournalOf(turn), [], null, turn.Shard.Time.GetElapsedTime(turn.InvokedAt));
+    public static TurnCalls Begin(EntityTurn turn) => new(turn, JournalOf(turn), []);
 
     /// <summary>Null: no earlier run of the turn has made a call that can change something.</summary>
     public static TurnCalls? Resume(EntityTurn turn, scoped in ShardView view)
     {
         var stored = JournalOf(turn);
-        if (view.Ahead(stored.PageAt(0)) is { } first)
-        {
-            var pages = stored.Read(view, onlyDurable: false);
-            return new(turn, stored, pages, first.ExpiresMs, TimeSpan.Zero) { isInStore = true };
-        }
-
-        return turn.Source.JournalHolder is { Journal: { IsEmpty: false } kept }
-            ? new(turn, stored, [JournalPage.Parser.ParseFrom(kept)], null, TimeSpan.Zero)
-            : null;
+        if (view.Ahead(stored.PageAt(0)) is not null)
+            return new(turn, stored, stored.Read(view, onlyDurable: false)) { isInStore = true };
+        var kept = turn.Source.CallersJournal;
+        return kept.IsEmpty ? null : new(turn, stored, [JournalPage.Parser.ParseFrom(kept)]);
     }
+
+    /// <summary>A turn is parked, and its lane continues without it. Later turns must not replace the receipts that it
+    /// may need.</summary>
+    public static void LeaveLane(EntityTurn turn, TurnIdentity parked) =>
+        turn.Changes.Set(parked.EpochName(turn.Type), new(Encoding.UTF8.GetBytes(parked.Id), 0));
 
     /// <summary>Adds the journal's changes to those of the turn, whose method has ended.</summary>
     /// <param name="hasSucceeded">The turn will never run again.</param>
@@ -73,24 +80,34 @@ internal sealed class TurnCalls : JournaledCalls
             return;
         }
 
+        if (window is { } life)
+            SetExpiry(turn.Context.ExpiryAfter(life, turn.Key));
         // Without these replies the next run asks the callees again, so they can be left out if they are too large.
-        if (TakeForNextRun(turn.HasTimedOut) is not { Count: <= MaxPagesWithTurn } changed)
+        if (TakeForNextRun() is not { Count: <= MaxPagesWithTurn } changed)
         {
             hasUnsavedReplies = true;
             return;
         }
 
         foreach (var (index, bytes) in changed)
-            turn.Changes.Set(stored.PageAt(index).Name, new(bytes.ToByteArray(), expiresMs));
+            turn.Changes.Set(stored.PageAt(index).Name, new(bytes.ToByteArray(), ExpiresMs));
         turn.Changes.CutJournal(identity, Inspect(static journal => journal.Pages.Count));
     }
 
-    /// <summary>The turn is parked, and its lane continues without it. If it may have to ask a callee again, later
-    /// turns must not replace that receipt.</summary>
+    /// <summary>Makes the journal of a call that has failed last for ever. False: it is too large.</summary>
+    public bool TryKeepJournal()
+    {
+        if (hasUnsavedReplies || Inspect(static journal => journal.Pages.Count) > MaxPagesWithTurn)
+            return false;
+        SetExpiry(0);
+        return true;
+    }
+
+    /// <summary>The turn is parked. It needs no receipts if it has all replies.</summary>
     public void LeaveLane()
     {
         if (hasUnsavedReplies || Inspect(static journal => journal.Steps.Any(step => step.IsOpen)))
-            turn.Changes.Set(identity.EpochName(turn.Type), new(Encoding.UTF8.GetBytes(identity.Id), 0));
+            LeaveLane(turn, identity);
     }
 
     protected override Task PrepareAsync() => turn.PrepareCallAsync();
@@ -99,23 +116,25 @@ internal sealed class TurnCalls : JournaledCalls
 
     protected override Intent Describe(OutgoingCall call)
     {
-        var options = turn.Context.Options;
         if (call.Call.Once is { } byKey)
         {
-            var isOfStoredWork = turn.Source.RerunWindow(options) is null;
-            var keyed = new Once(byKey) { Cause = NextCause(call, isOfStoredWork ? turn.UniqueId : null) };
+            var keyed = new Once(byKey) { Cause = NextCause(call, window is null ? turn.UniqueId : null) };
             return new() { Once = keyed, RecognizedUntilMs = After(call.Transport.Options.IdempotencyRetention) };
         }
 
         var once = new Once { Name = NextReceiptName(call, lane ??= ReadLane()), Id = turn.IdInLane };
         once.Cause = NextCause(call, turn.UniqueId);
-        var shortLife = call.Transport.Options.CallTimeout + EntityOptions.ReceiptMargin;
-        once.IsLasting = turn.Source.RerunWindow(options) is not { } window || window > shortLife;
-        if (!once.IsLasting)
-            return new() { Once = once, RecognizedUntilMs = After(shortLife) };
         // A callee can ask only the entities of its own namespace.
         if (call.Transport != turn.Context.Transport)
-            return new() { Once = once, RecognizedUntilMs = After(call.Transport.Options.IdempotencyRetention) };
+        {
+            var theirs = call.Transport.Options;
+            var shortLife = theirs.CallTimeout + EntityOptions.ReceiptMargin;
+            once.IsLasting = !(window <= shortLife);
+            var life = once.IsLasting ? theirs.IdempotencyRetention : shortLife;
+            return new() { Once = once, RecognizedUntilMs = After(life) };
+        }
+
+        once.IsLasting = true;
         once.Caller = new() { Type = turn.Type, Key = turn.Key };
         once.Journal = stored.Name;
         return new() { Once = once };
@@ -143,43 +162,68 @@ internal sealed class TurnCalls : JournaledCalls
 
     protected override async Task StoreAsync(List<(int Index, ByteString Bytes)> pages)
     {
-        if (pages is [(0, var whole)] && await TryLeaveWithCallerAsync(whole).ConfigureAwait(false))
-            return;
-        foreach (var (index, bytes) in pages)
+        List<(StateKey Key, StoredValue Value)> values =
+            [.. pages.Select(page => (stored.PageAt(page.Index), new StoredValue(page.Bytes.ToByteArray(), ExpiresMs)))];
+        (StateKey Key, StoredValue Value)? mark = null;
+        if (!hasMark && !turn.IsResumed)
         {
-            isInStore = true;
-            var batch = turn.Shard.Write(turn.Key, transaction =>
-            {
-                // Checked under the shard's lock, so a turn that has ended cannot overwrite what came after it.
-                turn.ThrowIfTimedOut();
-                turn.Source.ThrowIfDropped(turn, transaction);
-                transaction.Store(stored.PageAt(index), new(bytes.ToByteArray(), expiresMs));
-                turn.Source.StoreWithJournal(turn, transaction);
-            });
-            if (batch is not null)
-                await turn.Shard.ConfirmAsync(batch, turn.Key, default).ConfigureAwait(false);
+            var described = BegunMark.Describe(turn, stored.Name);
+            values.InsertRange(0, described[..^1]);
+            mark = described[^1];
+            hasMark = true;
         }
+
+        isInStore = true;
+        foreach (var value in values.SkipLast(1))
+            await WriteAsync([value]).ConfigureAwait(false);
+        // The mark shares the commit of the page that completes the journal.
+        List<(StateKey Key, StoredValue Value)> last = [.. values.TakeLast(1)];
+        if (mark is { } begun)
+            last.Add(begun);
+        if (last.Count > 0)
+            await WriteAsync(last).ConfigureAwait(false);
     }
+
+    private static long Ms(TimeSpan span) => (long)span.TotalMilliseconds;
 
     private static StoredJournal JournalOf(EntityTurn turn) =>
         new(turn.Key, turn.Source.Identity.JournalName(turn.Type));
 
-    /// <summary>A retry always uses the store, so that a first attempt which arrives late finds its journal.</summary>
-    private async ValueTask<bool> TryLeaveWithCallerAsync(ByteString page)
+    /// <summary>Pages that expire are all stored again by each run, so that none expires before the first.</summary>
+    private static Journal Open(EntityTurn turn, List<JournalPage> pages)
     {
-        if (isInStore || turn.Source.JournalHolder is not { IsRetry: false } request
-            || turn.Caller.Shard?.Caller is not { } caller)
-            return false;
-        // A database can lose what a reply has reported, and the caller's copy would not be lost with it (D7).
-        if (turn.Shard.Era != 0 && Inspect(static journal => journal.Steps.Any(step => step.EndedAfter >= 0)))
-            return false;
-        var isKept = caller.Connection is { } connection
-            ? await connection.SendAsync(caller.Number, page.Memory, turn.Caller.Token).ConfigureAwait(false)
-            : request.TryKeepCheckpoint(page.Span);
-        return isKept && turn is { IsRunning: true, HasTimedOut: false, Shard.IsOpen: true };
+        var journal = new Journal(pages, StoredJournal.PageBytes(turn.Context.Store.MaxValueBytes));
+        if (pages.Count > 0 && turn.Source.RerunWindow(turn.Context.Options) is not null)
+            journal.Pages.ChangeAll();
+        return journal;
     }
 
-    private long After(TimeSpan span) => turn.Context.NowMs + (long)span.TotalMilliseconds;
+    private async Task WriteAsync(List<(StateKey Key, StoredValue Value)> values)
+    {
+        var batch = turn.Shard.Write(turn.Key, transaction =>
+        {
+            // Checked under the shard's lock, so a turn that has ended cannot overwrite what came after it.
+            turn.ThrowIfTimedOut();
+            turn.Source.ThrowIfDropped(turn, transaction);
+            values.ForEach(one => transaction.Store(one.Key, one.Value));
+            turn.Source.StoreWithJournal(turn, transaction);
+        });
+        if (batch is not null)
+            await turn.Shard.ConfirmAsync(batch, turn.Key, default).ConfigureAwait(false);
+    }
+
+    /// <summary>A journal ends with its first page, so the later ones of a large journal can keep their expiry.
+    /// </summary>
+    private void SetExpiry(long endMs) => turn.Changes.Cleanup = transaction =>
+    {
+        for (var index = 0; index < MaxPagesWithTurn && transaction.Find(stored.PageAt(index)) is { } page; index++)
+        {
+            if (endMs == 0 || page.ExpiresMs == 0 || endMs < page.ExpiresMs)
+                transaction.Store(stored.PageAt(index), page.ExpiringAt(endMs));
+        }
+    };
+
+    private long After(TimeSpan span) => turn.Context.NowMs + Ms(span);
 
     /// <summary>The text from which the names of receipts are derived.</summary>
     private string ReadLane()

@@ -22,12 +22,10 @@ internal sealed class UnmatchedSteps
         }
     }
 
-    public IEnumerable<JournalStep> All => byHash.Values.SelectMany(same => same);
-
     /// <summary>Removes the first step of the same call; null: there is none.</summary>
     public JournalStep? Take(CallIdentity call)
     {
-        if ((FindByHash(call) ?? FindBySketch(call.Sketch)) is not { } step)
+        if ((FindByHash(call) ?? FindBySketch(call)) is not { } step)
             return null;
         byHash[step.Hash].Remove(step);
         WithSubjectOf(step.Sketch)?.Remove(step);
@@ -38,8 +36,8 @@ internal sealed class UnmatchedSteps
     private JournalStep? FindByHash(CallIdentity call) => byHash.GetValueOrDefault(call.Hash)?.FirstOrDefault(
         step => step.Sketch.IsEmpty || call.HashedSketch.IsEmpty || CallSketch.Agree(step.Sketch, call.HashedSketch));
 
-    private JournalStep? FindBySketch(ByteString sketch) =>
-        WithSubjectOf(sketch)?.FirstOrDefault(step => CallSketch.Agree(step.Sketch, sketch));
+    private JournalStep? FindBySketch(CallIdentity call) => WithSubjectOf(call.Sketch)?.FirstOrDefault(
+        step => CallSketch.Agree(step.Sketch, step.SortedSketch, call.Sketch, call.SortedSketch));
 
     private LinkedList<JournalStep>? WithSubjectOf(ByteString sketch) =>
         CallSketch.SubjectOf(sketch) is { } subject ? bySubject.GetValueOrDefault(subject) : null;

@@ -11,18 +11,13 @@ internal sealed class WorkReceiver(EntityContext context, OpenShard shard, TurnR
     /// <summary>A delivery then ends early, so that it holds up no move and meets its deadline.</summary>
     private static readonly TimeSpan deliverFor = TimeSpan.FromSeconds(1);
 
-    private readonly ArgumentParts parts = new(context.Transport);
+    private readonly WorkSources sources = new(context, shard);
 
     /// <summary>Runs the turn of a value that is due.</summary>
     public async ValueTask<EntityReply> FireAsync(string key, string value, TurnCaller caller)
     {
-        var (type, kind, rest) = ValueNames.Parse(value)!.Value;
-        ITurnSource source = kind switch
-        {
-            ValueKind.Retry => await PrepareRetryAsync(key, type, rest, caller.Token).ConfigureAwait(false),
-            ValueKind.Effect => new OutcomeSource(rest),
-            _ => new TimerSource(rest),
-        };
+        var type = ValueNames.Parse(value)!.Value.Type;
+        var source = await sources.OfValueAsync(key, value, caller.Token).ConfigureAwait(false);
         return await turns.RunAsync(turns.NewTurn(type, key, source, caller), caller.Token).ConfigureAwait(false);
     }
 
@@ -38,16 +33,17 @@ internal sealed class WorkReceiver(EntityContext context, OpenShard shard, TurnR
         var owesOutcome = false;
         while (delivered < messages.Count && (delivered == 0 || shard.Time.GetElapsedTime(start) <= deliverFor))
         {
-            if (await LoadAsync(messages[delivered], caller.Token).ConfigureAwait(false) is not { } invocation)
+            var source = await sources.OfMessageAsync(request.Delivery, delivered, sender, caller.Token)
+                .ConfigureAwait(false);
+            if (source is null)
             {
                 result = EntityReply.Failed(Outcome.Unavailable, "The parts of a large record are gone.");
                 result.LacksParts = true;
                 break;
             }
 
-            var source = new MessageSource(request.Delivery, delivered, sender, invocation);
             var turn = turns.NewTurn(request.Type, key, source, caller);
-            var reply = await turns.StartAsync(turn, caller.Token).ConfigureAwait(false);
+            var reply = await turns.StartAsync(turn, null, caller.Token).ConfigureAwait(false);
             // Otherwise it has not run, or has not started from the writes of the turns before it.
             if (reply.IsDone || reply.IsFault || last is null)
                 last = turn;
@@ -69,21 +65,4 @@ internal sealed class WorkReceiver(EntityContext context, OpenShard shard, TurnR
         result.OwesOutcome = owesOutcome;
         return result;
     }
-
-    private static Message? ReadParked(OpenShard shard, StateKey value)
-    {
-        using var view = shard.View();
-        return view.Ahead(value) is { } stored ? Parked.Parser.ParseFrom(stored.Memory.Span).Message : null;
-    }
-
-    /// <summary>If a part is gone, the turn fails on the placeholders, and the message stays parked.</summary>
-    private async Task<RetrySource> PrepareRetryAsync(string key, string type, string id, CancellationToken cancel)
-    {
-        var value = new StateKey(key, ValueNames.Of(type, ValueKind.Parked, id));
-        var parked = await shard.UseAsync(key, value, ReadParked, cancel).ConfigureAwait(false);
-        return new(id, parked?.Parts is null ? null : await parts.LoadAsync(parked, cancel).ConfigureAwait(false));
-    }
-
-    private ValueTask<Invocation?> LoadAsync(Message message, CancellationToken cancellation) =>
-        message.Parts is null ? new(message.Invocation) : new(parts.LoadAsync(message, cancellation));
 }

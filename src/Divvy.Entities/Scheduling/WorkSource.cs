@@ -29,7 +29,13 @@ internal abstract class WorkSource : ITurnSource
 
     public virtual Guid? EffectId => null;
 
-    public DateTimeOffset? DueAt => Identity.DueAt is { } due ? TimerPolicy.InZone(due, TimeZone) : null;
+    public DateTimeOffset? DueAt => Message.Occurrence switch
+    {
+        { } replaced => TimerPolicy.InZone(new(replaced.DueTicks, TimeSpan.Zero), replaced.TimeZone),
+        null => Identity.DueAt is { } due ? TimerPolicy.InZone(due, TimeZone) : null,
+    };
+
+    public string? ReplacedTimer => Message.Occurrence?.Timer;
 
     public long? Incarnation => State.Kind == WorkKind.Outcome ? Message.StartedIn : null;
 
@@ -50,6 +56,8 @@ internal abstract class WorkSource : ITurnSource
 
     public abstract EntityReply? Begin(EntityTurn turn, scoped in ShardView view);
 
+    public abstract EntityRequest ToRequest(EntityTurn turn);
+
     public virtual void ThrowIfDropped(EntityTurn turn, ShardTransaction transaction)
     {
     }
@@ -65,16 +73,54 @@ internal abstract class WorkSource : ITurnSource
 
         Remove(turn, reply);
         if (next.Step == WorkStep.HandleFailure)
-            HandOver(turn, next.Message);
+        {
+            HandOver(turn, next.Message, turn.CauseOf("failure"));
+        }
         else if (next.Step == WorkStep.Park)
+        {
+            if (!HasLeftLane)
+                turn.Calls?.LeaveLane();
             Park(turn, next.Message);
+        }
     }
+
+    /// <summary>The request for work that is a due value of the turn's entity.</summary>
+    protected static EntityRequest Fire(EntityTurn turn, ValueKind kind, string rest) =>
+        new() { Fire = turn.KeyOf(kind, rest).Name };
 
     /// <summary>Has the work run again.</summary>
     protected abstract void Retry(EntityTurn turn, WorkTransition next, EntityReply reply);
 
     /// <summary>Takes the work out of its queue.</summary>
     protected abstract void Remove(EntityTurn turn, EntityReply reply);
+
+    protected void HandOver(EntityTurn turn, Message call, ByteString cause)
+    {
+        // A timer ends with its incarnation, so it does not store one.
+        if (State.Kind == WorkKind.Timer)
+            call.Incarnation = turn.Incarnation;
+        call.Cause = cause;
+        turn.Changes.CutJournal(Identity, pages: 0);
+        turn.Changes.Send(new() { Receiver = SenderOf(turn), Message = call });
+    }
+
+    protected void Park(EntityTurn turn, Message failed)
+    {
+        var (id, origin) = ParkedAs;
+        var parked = new Parked
+        {
+            Message = new(failed) { Cause = Cause },
+            Origin = origin,
+            ParkedMs = turn.Context.NowMs,
+            Lane = Identity.Lane,
+            Id = Identity.Id,
+            IsJournaled = State.Phase != WorkPhase.Restarted || HasLeftLane,
+            Sender = State.HasFailureHandler ? SenderOf(turn) : null,
+            TimeZone = TimeZone,
+        };
+        turn.Changes.Set(ValueKind.Parked, id, parked, 0);
+        EntityTelemetry.Parks(turn.Context, new() { Type = turn.Type, Key = turn.Key }, id, failed);
+    }
 
     private static bool CanPark(EntityTurn turn)
     {
@@ -94,34 +140,4 @@ internal abstract class WorkSource : ITurnSource
     }
 
     private Address SenderOf(EntityTurn turn) => Sender ?? new() { Type = turn.Type, Key = turn.Key };
-
-    private void HandOver(EntityTurn turn, Message call)
-    {
-        // A timer ends with its incarnation, so it does not store one.
-        if (State.Kind == WorkKind.Timer)
-            call.Incarnation = turn.Incarnation;
-        call.Cause = turn.CauseOf("failure");
-        turn.Changes.CutJournal(Identity, pages: 0);
-        turn.Changes.Send(new() { Receiver = SenderOf(turn), Message = call });
-    }
-
-    private void Park(EntityTurn turn, Message failed)
-    {
-        var (id, origin) = ParkedAs;
-        var parked = new Parked
-        {
-            Message = new(failed) { Cause = Cause },
-            Origin = origin,
-            ParkedMs = turn.Context.NowMs,
-            Lane = Identity.Lane,
-            Id = Identity.Id,
-            IsJournaled = State.Phase != WorkPhase.Restarted || HasLeftLane,
-            Sender = State.HasFailureHandler ? SenderOf(turn) : null,
-            TimeZone = TimeZone,
-        };
-        if (!HasLeftLane)
-            turn.Calls?.LeaveLane();
-        turn.Changes.Set(ValueKind.Parked, id, parked, 0);
-        EntityTelemetry.Parks(turn.Context, new() { Type = turn.Type, Key = turn.Key }, id, failed);
-    }
 }

@@ -20,7 +20,7 @@ internal sealed class JobSource(EntityJob job, Invocation invocation) : ITurnSou
         var isOnSchedule = schedule.Equals(timer?.Schedule);
         if (isOnSchedule && invocation.Equals(timer!.Message.Invocation))
             return new();
-        if (isOnSchedule && CallSketch.Agree(SketchOf(invocation), SketchOf(timer!.Message.Invocation)))
+        if (isOnSchedule && new ReceivedCall(invocation).Agrees(new(timer!.Message.Invocation), turn))
         {
             // Only its types have changed, so an occurrence that is half done keeps its journal and its identifiers.
             timer.Message.Invocation = invocation;
@@ -39,8 +39,6 @@ internal sealed class JobSource(EntityJob job, Invocation invocation) : ITurnSou
             Cause = turn.Context.Transport.OlderInstances.MayLackCauses ? ByteString.Empty : Causes.Of(declaration),
         });
         return new();
-
-        ByteString SketchOf(Invocation call) => new ReceivedCall(call).SketchIn(turn);
     }
 
     public void End(EntityTurn turn, EntityReply reply)

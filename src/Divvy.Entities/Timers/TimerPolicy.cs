@@ -63,6 +63,18 @@ internal static class TimerPolicy
         return First(schedule, after.AddTicks(-phase));
     }
 
+    /// <summary>The timer as it is after the occurrence that is due; null: it fires once.</summary>
+    public static StoredTimer? Advance(StoredTimer timer, DateTimeOffset now)
+    {
+        if (Next(timer, now) is not { } next)
+            return null;
+        var following = new StoredTimer(timer) { DueTicks = next.UtcTicks, ShiftedTicks = 0 };
+        following.Message.Attempts = 0;
+        following.Message.Error = "";
+        following.Message.FirstFailedMs = 0;
+        return following;
+    }
+
     public static TimeSpan RetryDelay(int attempts) =>
         ExponentialBackoff.Delay(attempts, TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1));
 }

@@ -7,9 +7,19 @@ namespace Divvy.Entities;
 
 /// <summary>A timer that may be due (E7 in docs/design/entities.md). The stored timer alone decides, once the turn has
 /// begun. So a firing that was queued before the timer was cancelled, replaced or fired has no effect.</summary>
-internal sealed class TimerSource(string name) : WorkSource
+/// <param name="name">Its name.</param>
+/// <param name="known">The timer, if the source is not that of a turn.</param>
+internal sealed class TimerSource(string name, StoredTimer? known = null) : WorkSource
 {
-    private StoredTimer timer = null!;
+    /// <summary>What operators see as the type of the failure.</summary>
+    private const string HalfDoneCause = "HalfDone";
+
+    private StoredTimer timer = known!;
+
+    public string Name => name;
+
+    /// <summary>The timer as it is after this occurrence; null: it has ended.</summary>
+    public StoredTimer? Following { get; private set; }
 
     public override bool IsUse => false;
 
@@ -32,31 +42,66 @@ internal sealed class TimerSource(string name) : WorkSource
     protected override (string Id, string Origin) ParkedAs =>
         (Parked.IdOf(Identity.Id), timer.Schedule is null ? $"timer {name}" : $"timer {name}, due {DueAt:u}");
 
+    /// <summary>Whether the occurrence that is due is half done.</summary>
+    public static bool HasJournal(EntityTurn turn, scoped in ShardView view, string name, StoredTimer timer)
+    {
+        var journal = new StoredJournal(turn.Key, TurnIdentity.OfTimer(name, timer).JournalName(turn.Type));
+        return view.Ahead(journal.PageAt(0)) is not null;
+    }
+
+    public override EntityRequest ToRequest(EntityTurn turn) => Fire(turn, ValueKind.Timer, name);
+
+    /// <summary>Hands an occurrence that is half done to its failure handler, or parks it.</summary>
+    /// <param name="turn">The turn that ends the timer.</param>
+    /// <param name="command">How it does that.</param>
+    public void Abandon(EntityTurn turn, WorkInput command)
+    {
+        var what = command switch
+        {
+            WorkInput.Replace => "The timer was replaced",
+            WorkInput.Delete => "The entity was deleted",
+            _ => "The timer was cancelled",
+        };
+        var error = $"{what} after an attempt had changed other entities. {timer.Message.Error}".TrimEnd();
+        var failure = new EntityReply(EntityReply.Failed(Outcome.MethodFailed, error)) { MayHaveRun = true };
+        var failed = new Message(timer.Message) { Error = $"{HalfDoneCause}: {failure.Error}" };
+        var step = WorkMachine.Next(State with { IsHalfDone = true }, command);
+        var told = FinalFailure.Of(failed, failure) with { IsCancelled = true };
+        var call = step == WorkStep.HandleFailure ? failed.OnFailure.ToMessage(told.ToBytes(), failed) : null;
+        if (call is not null && turn.Context.CanStore(call))
+        {
+            HandOver(turn, call, Cause.IsEmpty ? Cause : Causes.Of($"{Cause.ToBase64()}/abandoned"));
+            return;
+        }
+
+        TurnCalls.LeaveLane(turn, Identity);
+        turn.Changes.HasParked = true;
+        Park(turn, failed);
+    }
+
     public override EntityReply? Begin(EntityTurn turn, scoped in ShardView view)
     {
         var (context, key) = (turn.Context, turn.KeyOf(ValueKind.Timer, name));
         var now = context.Now;
-        if (view.Ahead(key) is not { } stored || stored.DueMs > context.NowMs)
+        if (view.Ahead(key) is not { } stored)
             return new();
         timer = StoredTimer.Parser.ParseFrom(stored.Bytes);
-        if (now < TimerPolicy.DueOf(timer))
+        // The clock of the owner that has begun it can have been ahead.
+        var isInterrupted = turn.IsResumed && HasJournal(turn, view, name, timer);
+        if (!isInterrupted && (stored.DueMs > context.NowMs || now < TimerPolicy.DueOf(timer)))
             return new();
         if (timer.IsJob && !context.Jobs.Any(job => (job.Entity.Type, job.Entity.Key) == (turn.Type, turn.Key)))
         {
             turn.Changes.Delete(ValueKind.Timer, name);
-            turn.Changes.CutJournal(Identity, pages: 0);
+            if (HasJournal(turn, view, name, timer))
+                Abandon(turn, WorkInput.Cancel);
             return new();
         }
 
         // Before the method, which may cancel or replace it.
         Advance(turn, now);
-        if (TimerPolicy.IsSkipped(timer, now))
-        {
-            // A crash can have interrupted its first attempt.
-            turn.Changes.CutJournal(Identity, pages: 0);
+        if (TimerPolicy.IsSkipped(timer, now) && !HasJournal(turn, view, name, timer))
             return new();
-        }
-
         if (timer.Message.Attempts == 0)
             EntityTelemetry.Fires(turn, now - TimerPolicy.DueOf(timer));
         return null;
@@ -83,16 +128,13 @@ internal sealed class TimerSource(string name) : WorkSource
 
     private void Advance(EntityTurn turn, DateTimeOffset now)
     {
-        if (TimerPolicy.Next(timer, now) is not { } next)
+        Following = TimerPolicy.Advance(timer, now);
+        if (Following is not { } following)
         {
             turn.Changes.Delete(ValueKind.Timer, name);
             return;
         }
 
-        var following = new StoredTimer(timer) { DueTicks = next.UtcTicks, ShiftedTicks = 0 };
-        following.Message.Attempts = 0;
-        following.Message.Error = "";
-        following.Message.FirstFailedMs = 0;
         // After the clock was set back, due times can repeat, but the identities of occurrences must not.
         if (timer.ShiftedTicks > 0)
         {
@@ -101,6 +143,6 @@ internal sealed class TimerSource(string name) : WorkSource
             following.OriginTicks = TimerPolicy.OriginOf(following);
         }
 
-        turn.Changes.SetTimer(name, following, next);
+        turn.Changes.SetTimer(name, following, TimerPolicy.DueOf(following));
     }
 }

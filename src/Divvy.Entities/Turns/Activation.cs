@@ -32,6 +32,10 @@ internal sealed class Activation(string type, string key)
     /// <summary>How many messages and timers wait in its queue or are running.</summary>
     public int BackgroundTurns { get; set; }
 
+    /// <summary>A read has passed the mark of an interrupted turn, so its object does not show that there is none.
+    /// </summary>
+    public bool MayHaveBegunMark { get; set; }
+
     public int IdleTicks { get; set; }
 
     /// <summary>None of its turns has ended yet.</summary>

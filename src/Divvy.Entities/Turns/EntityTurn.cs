@@ -18,6 +18,7 @@ public sealed class EntityTurn
 
     private TurnCancellation? cancellation;
     private TurnCalls? calls;
+    private object? callsGate;
     private TurnChanges? changes;
     private TurnCollections? collections;
     private volatile Entity? entity;
@@ -36,6 +37,7 @@ public sealed class EntityTurn
         Key = key;
         Source = source;
         Caller = caller;
+        Thread = new(shard.Time);
     }
 
     /// <summary>Cancelled when the turn times out, the application cancels its call, or the shard is lost.</summary>
@@ -58,6 +60,20 @@ public sealed class EntityTurn
     internal ITurnSource Source { get; }
 
     internal TurnCaller Caller { get; }
+
+    internal RunThread Thread { get; }
+
+    /// <summary>It was interrupted, and runs in the place of the turn that has found its mark.</summary>
+    internal bool IsResumed { get; set; }
+
+    /// <summary>It only reads, and the interrupted turn before it cannot finish now.</summary>
+    internal bool IgnoresBegunMark { get; set; }
+
+    /// <summary>Its last commit has to remove a <see cref="BegunMark"/>.</summary>
+    internal bool HasBegunMark => IsResumed || calls?.HasMark == true;
+
+    /// <summary>The method has read <c>TurnId</c>, so it may have changed another system.</summary>
+    internal bool HasShownId { get; set; }
 
     /// <summary>Null: this instance does not host the class.</summary>
     internal HostedType? Hosted => field ??= Context.Types.GetValueOrDefault(Type);
@@ -85,9 +101,6 @@ public sealed class EntityTurn
 
     internal bool HasTimedOut { get; set; }
 
-    /// <summary>The timestamp at which its method was invoked, by the clock of its shard.</summary>
-    internal long InvokedAt { get; set; }
-
     /// <summary>It only reads, but has to store the draft of a new state.</summary>
     internal bool HasDraft { get; set; }
 
@@ -113,8 +126,11 @@ public sealed class EntityTurn
     /// <summary>It stays in UTC if an earlier run may have passed it to a call like that.</summary>
     internal DateTimeOffset? DueAt => calls?.IsOfOlderVersion == true ? Source.DueAt?.ToUniversalTime() : Source.DueAt;
 
-    /// <summary>Nobody wants its result any more, so its failure is not the method's.</summary>
-    internal bool IsCalledOff => Caller.HasLostShard || (Source.IsCall && Caller.HasCancelled);
+    /// <summary>Nobody wants its result any more, so its failure is not the method's. A caller cannot call off a turn
+    /// that has changed another entity (E33).</summary>
+    internal bool IsCalledOff => Caller.HasLostShard
+        || cancellation?.WasCalledOff == true
+        || (Source.IsCall && Caller.HasCancelled && calls?.HasEffects != true);
 
     internal bool WasCancelled => cancellation?.Token.IsCancellationRequested == true;
 
@@ -249,8 +265,20 @@ public sealed class EntityTurn
         Changes.Send(new() { Receiver = receiver, Message = message });
     }
 
+    /// <summary>An occurrence of a replaced timer counts as earlier than its replacement, so it cannot change that.
+    /// </summary>
+    internal void CancelTimer(string name)
+    {
+        if (MayWrite && Source.ReplacedTimer == name)
+            return;
+        Changes.CancelTimer(name);
+    }
+
+    /// <inheritdoc cref="CancelTimer"/>
     internal void StartTimer(string name, StoredTimer timer)
     {
+        if (Source.ReplacedTimer == name)
+            return;
         timer.Cause = CauseOf($"timer/{timer.Message.Invocation.Method}/{name}");
         timer.OriginTicks = TimerPolicy.OriginOf(timer);
         Changes.StartTimer(name, timer);
@@ -284,6 +312,8 @@ public sealed class EntityTurn
         entity = running;
         ambient.Value = this;
     }
+
+    internal void LeaveObject() => entity = null;
 
     internal void Leave()
     {
@@ -332,7 +362,7 @@ public sealed class EntityTurn
             return reply.HasEraEnded ? throw StopAfterEra(reply) : reply;
         }
 
-        var journaled = LazyInitializer.EnsureInitialized(ref calls, () => TurnCalls.Begin(this));
+        var journaled = LazyInitializer.EnsureInitialized(ref calls, ref callsGate, () => TurnCalls.Begin(this));
         // The method may have ended on another thread before it had any calls to wait for.
         return Volatile.Read(ref hasMethodEnded)
             ? await call.SendAfterRunAsync($"{this}", cancellationToken).ConfigureAwait(false)

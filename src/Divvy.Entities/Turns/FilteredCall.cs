@@ -21,15 +21,15 @@ internal sealed class FilteredCall(EntityTurn turn, Entity entity)
     {
         if (index == turn.Context.Filters.Count)
         {
-            await InvokeAsync().ConfigureAwait(false);
+            await InvokeAsync().ConfigureAwait(true);
             return;
         }
 
         var filter = (ITurnFilter)turn.Services.GetRequiredService(turn.Context.Filters[index]);
         Task? inner = null;
         await filter.InvokeAsync(context, () => inner = inner is null ? RunFromAsync(index + 1) : throw Misused(filter))
-            .ConfigureAwait(false);
-        await (inner ?? throw Misused(filter)).ConfigureAwait(false);
+            .ConfigureAwait(true);
+        await (inner ?? throw Misused(filter)).ConfigureAwait(true);
     }
 
     private async Task InvokeAsync()
@@ -38,7 +38,10 @@ internal sealed class FilteredCall(EntityTurn turn, Entity entity)
         {
             if (turn.Hosted!.Type.Traits.HasActivation)
                 await entity.ActivateAsync(turn).ConfigureAwait(false);
-            await turn.Method!.Invoke(entity, turn).ConfigureAwait(false);
+            // A filter or the activation can have left the turn's thread.
+            if (SynchronizationContext.Current != turn.Thread)
+                await turn.Thread.Switch();
+            await turn.Method!.Invoke(entity, turn).ConfigureAwait(true);
         }
         catch (Exception failure)
         {

@@ -10,9 +10,8 @@ namespace Divvy.Entities;
 internal static class GuardedTurn
 {
     public static async Task<EntityReply> RunAsync(
-        Ticket ticket, Activation activation, StoredValue? stored, CancellationToken cancellationToken)
+        EntityTurn turn, Ticket ticket, Activation activation, StoredValue? stored, CancellationToken cancellationToken)
     {
-        var turn = ticket.Turn;
         EntityReply reply = null!;
         try
         {

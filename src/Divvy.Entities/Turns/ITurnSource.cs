@@ -52,8 +52,11 @@ internal interface ITurnSource
     /// <summary>The due time of a timer's occurrence, in the zone of its schedule.</summary>
     DateTimeOffset? DueAt => null;
 
-    /// <summary>The request, if its caller keeps the journal of its first attempt; otherwise null.</summary>
-    EntityRequest? JournalHolder => null;
+    /// <summary>The journal that an earlier version has left with the caller; empty: there is none.</summary>
+    ByteString CallersJournal => ByteString.Empty;
+
+    /// <summary>The timer whose occurrence it stands for, if that timer has been replaced since.</summary>
+    string? ReplacedTimer => null;
 
     /// <summary>Whether later turns of its lane may have run before it.</summary>
     bool HasLeftLane => false;
@@ -73,6 +76,10 @@ internal interface ITurnSource
 
     /// <summary>For how long the turn can run again; null: without a limit.</summary>
     TimeSpan? RerunWindow(EntityOptions options) => null;
+
+    /// <summary>The request that runs the turn again after an interruption. Only turns with a method need one.
+    /// </summary>
+    EntityRequest ToRequest(EntityTurn turn) => throw new NotSupportedException();
 
     /// <summary>Adds what must be stored together with a page of the turn's journal.</summary>
     void StoreWithJournal(EntityTurn turn, ShardTransaction transaction)

@@ -133,6 +133,7 @@ internal sealed class MethodRun(EntityTurn turn, Activation activation, StoredVa
         finally
         {
             turn.Leave();
+            turn.Thread.End();
             var elapsed = turn.Shard.Time.GetElapsedTime(start);
             activation.LastDuration = elapsed;
             activation.LastWasCall = turn.Source.IsCall;
@@ -144,8 +145,9 @@ internal sealed class MethodRun(EntityTurn turn, Activation activation, StoredVa
     {
         var since = now ?? turn.Shard.Time.GetTimestamp();
         Volatile.Write(ref runningSince, since + 1);
-        turn.InvokedAt = since;
+        turn.Thread.TryEnter();
         run = InvokeAsync();
+        turn.Thread.Exit();
         if (turn.IsReadOnly && turn.Shard.Time.GetElapsedTime(since) > slow != Method.IsSlow)
             Method.IsSlow = !Method.IsSlow;
         if (Interlocked.CompareExchange(ref runningSince, 0, since + 1) != Abandoned)
@@ -156,6 +158,8 @@ internal sealed class MethodRun(EntityTurn turn, Activation activation, StoredVa
     {
         CallIsolation.Enter();
         Recorded?.Enter();
+        turn.Thread.Outer = SynchronizationContext.Current;
+        SynchronizationContext.SetSynchronizationContext(turn.Thread);
         if (span is not null)
             Activity.Current = span;
         try
@@ -164,14 +168,16 @@ internal sealed class MethodRun(EntityTurn turn, Activation activation, StoredVa
             turn.Enter(entity);
             hasEnteredMethod = true;
             filtered = FilteredCall.IsNeeded(turn) ? new(turn, entity) : null;
-            await (filtered is null ? Method.Invoke(entity, turn) : new(filtered.RunAsync())).ConfigureAwait(false);
+            await (filtered is null ? Method.Invoke(entity, turn) : new(filtered.RunAsync())).ConfigureAwait(true);
             if (turn.Collections is { } collections)
-                await collections.CompleteAsync().ConfigureAwait(false);
+                await turn.Thread.Follow(collections.CompleteAsync()).ConfigureAwait(true);
         }
         finally
         {
             if (objects.NeedsRelease)
-                await objects.ReleaseAsync().ConfigureAwait(false);
+                await objects.ReleaseAsync().ConfigureAwait(true);
+            // No other piece runs now. A branch that the method has not awaited cannot reach the state afterwards.
+            turn.LeaveObject();
             await turn.SendRemainingCallsAsync().ConfigureAwait(false);
         }
     }
@@ -191,7 +197,6 @@ internal sealed class MethodRun(EntityTurn turn, Activation activation, StoredVa
 
     private EntityReply Succeed()
     {
-        // From here on, work that the method has left running cannot reach the state.
         turn.Leave();
         if (turn.Stopped is { } stopped)
             throw stopped;
@@ -206,6 +211,8 @@ internal sealed class MethodRun(EntityTurn turn, Activation activation, StoredVa
         objects.Discard();
         if (turn.IsCalledOff)
             throw new OperationCanceledException("The turn was called off.", thrown, turn.Caller.Token);
+        if (turn.HasTimedOut || turn.WasCancelled)
+            turn.Calls?.StopIfStalled();
         var stopped = turn.Stopped ?? turn.Calls?.Stopped ?? turn.Collections?.Stopped as ShardStoreException;
         var failure = stopped ?? thrown;
         // Divvy's own reads and writes are no fault of the method.
@@ -213,7 +220,7 @@ internal sealed class MethodRun(EntityTurn turn, Activation activation, StoredVa
         if (isOwn && failure is ShardStoreException store && !EntityReply.Of(store).IsFault)
             ExceptionDispatchInfo.Throw(store);
         var reply = ReplyOf(turn, failure);
-        reply.IsReplayed = turn.Calls?.NoteFailure(failure) == true
+        reply.IsReplayed = turn.Calls?.IsReplayed(failure) == true
             || failure is EntityException { Reply: { IsReplayed: true, Outcome: Outcome.MethodFailed } };
         if (reply.Outcome == Outcome.MethodFailed)
             Method.Failures.Classify(failure, reply, turn.Context.Serializer, turn.Context.MaxExceptionBytes);
@@ -227,7 +234,8 @@ internal sealed class MethodRun(EntityTurn turn, Activation activation, StoredVa
 
     private static EntityReply ReplyOf(EntityTurn turn, Exception failure)
     {
-        if (turn.HasTimedOut || (failure is OperationCanceledException && turn.WasCancelled))
+        var hasLeftItsPath = failure == turn.Calls?.Stopped && failure is EntityException { Reply.MayHaveRun: true };
+        if ((turn.HasTimedOut && !hasLeftItsPath) || (failure is OperationCanceledException && turn.WasCancelled))
             return EntityReply.Failed(Outcome.TimedOut, TimedOut(turn));
         if (failure is ShardStoreException { Failure: ShardStoreFailure.Unreadable or ShardStoreFailure.TooLarge } own)
             return EntityReply.Of(own);

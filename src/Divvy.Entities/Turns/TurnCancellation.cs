@@ -20,6 +20,9 @@ internal sealed class TurnCancellation : IDisposable
 
     public CancellationToken Token { get; }
 
+    /// <summary>The token was cancelled because nobody wants the result.</summary>
+    public bool WasCalledOff { get; private set; }
+
     /// <summary>Stops following the caller, whose token may be reused, but lets the timeout still cancel the method.
     /// </summary>
     public void Detach()
@@ -37,7 +40,9 @@ internal sealed class TurnCancellation : IDisposable
     private static void CancelIfCalledOff(object? state)
     {
         var self = (TurnCancellation)state!;
-        if (self.turn.IsCalledOff)
-            self.source.CancelSafely(self.turn.Context.Log);
+        if (!self.turn.IsCalledOff)
+            return;
+        self.WasCalledOff = true;
+        self.source.CancelSafely(self.turn.Context.Log);
     }
 }

@@ -16,7 +16,7 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
     private List<Envelope>? messages;
     private StagedEffects? effects;
     private List<ByteString>? events;
-    private Dictionary<string, WorkInput>? endedTimers;
+    private Dictionary<string, (WorkInput Input, StoredTimer? Next)>? endedTimers;
     private List<(TurnIdentity Turn, int Pages)>? journals;
     private MessageBundles? bundles;
     private int unfinished;
@@ -31,13 +31,22 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
     public bool HasOwnChanges => messages is not null || events is not null || endedTimers is not null
         || effects is not null || Collections is not null || DeletesEntity;
 
+    /// <summary>Whether <see cref="Entities.EndedTimers"/> has something to look at.</summary>
+    public bool EndsTimers => endedTimers is not null || DeletesEntity;
+
+    /// <summary>The timers that the turn has cancelled or set, with what it has set last.</summary>
+    public Dictionary<string, (WorkInput Input, StoredTimer? Next)> EndedTimers => endedTimers ?? [];
+
+    /// <summary>It has parked other work than its own.</summary>
+    public bool HasParked { get; set; }
+
     /// <summary>Null: the turn has changed none.</summary>
     public TurnCollections? Collections { get; set; }
 
     /// <summary>The entity is deleted after the other changes.</summary>
     public bool DeletesEntity { get; set; }
 
-    /// <summary>Removes values in the turn's transaction, after the other changes.</summary>
+    /// <summary>Removes or expires values in the turn's transaction, after the other changes.</summary>
     public Action<ShardTransaction>? Cleanup { get; set; }
 
     /// <summary>A <c>Send</c>, <c>Schedule</c> or <c>Run</c> was not followed by a method.</summary>
@@ -123,14 +132,18 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
     {
         timer.Message.Position = ValueNames.Position(context.Transport.Random.NextInt64());
         lock (gate)
-            (endedTimers ??= []).TryAdd(name, WorkInput.Replace);
+        {
+            var isCancelled = (endedTimers ??= []).TryGetValue(name, out var ended) && ended.Input == WorkInput.Cancel;
+            endedTimers[name] = (isCancelled ? WorkInput.Cancel : WorkInput.Replace, timer);
+        }
+
         SetTimer(name, timer, TimerPolicy.DueOf(timer));
     }
 
     public void CancelTimer(string name)
     {
         lock (gate)
-            (endedTimers ??= [])[name] = WorkInput.Cancel;
+            (endedTimers ??= [])[name] = (WorkInput.Cancel, null);
         Delete(ValueKind.Timer, name);
     }
 
@@ -169,9 +182,9 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
     /// <summary>Bundles the messages if the transaction has no room for them, or if earlier bundles wait.</summary>
     public void BundleIfNeeded(bool hasBundles)
     {
-        // An event also deletes an old one, and a timer its journal. The rest is for counters and marks.
+        // An event also deletes an old one. The rest is for counters and marks.
         var others = values.Count + (2 * (events?.Count ?? 0)) + (endedTimers?.Count ?? 0) + (journals?.Count ?? 0)
-            + (effects?.ChangeCount ?? 0) + (Collections?.ChangeCount ?? 0) + context.Projections.Count + 6;
+            + (effects?.ChangeCount ?? 0) + (Collections?.ChangeCount ?? 0) + context.Projections.Count + 7;
         if (messages is not null && (hasBundles || messages.Count + others > ValueMethods.MaxChanges))
             bundles = new(messages, context);
     }
@@ -191,7 +204,6 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
             effects?.WriteTo(transaction, context.NowMs);
             if (events is not null)
                 EventLog.Append(context, transaction, Entity, events, Set);
-            EndTimers(transaction);
             foreach (var change in values)
                 transaction.Apply(change);
             if (erasure is null)
@@ -245,20 +257,6 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
         }
     }
 
-    /// <summary>An occurrence that has failed after a call will not run again, so its journal goes too.</summary>
-    private void EndTimers(ShardTransaction transaction)
-    {
-        if (endedTimers is null)
-            return;
-        foreach (var (name, input) in endedTimers)
-        {
-            var timer = new StateKey(key, ValueNames.Of(type, ValueKind.Timer, name));
-            if (transaction.Find(timer)?.ToWork(timer, context.NowMs) is { Turn: { } turn } work
-                && WorkMachine.Next(work.State, input) == WorkStep.Remove)
-                (journals ??= []).Add((turn, 0));
-        }
-    }
-
     /// <summary>It comes last, because it leaves to a cleanup what the transaction has no room for.</summary>
     private void RemoveEndedWork(ShardTransaction transaction)
     {
@@ -269,12 +267,9 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
                 work.CutJournal(turn, pages);
         }
 
-        if (endedTimers?.ContainsValue(WorkInput.Cancel) == true)
-        {
-            var cancelled = endedTimers.Where(timer => timer.Value == WorkInput.Cancel);
+        var cancelled = endedTimers?.Where(timer => timer.Value.Input == WorkInput.Cancel).ToList();
+        if (cancelled?.Count > 0)
             work.CancelParked(cancelled.ToDictionary(timer => timer.Key, _ => long.MaxValue));
-        }
-
         if (effects is not null)
             work.CancelParked(effects.Cancelled);
         Cleanup?.Invoke(transaction);

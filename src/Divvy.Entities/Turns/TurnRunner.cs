@@ -18,7 +18,20 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
     /// <summary>An entity then waits for its writes, so that it cannot fill the shard's queue of batches.</summary>
     private const int MaxPendingBytes = 1 << 20;
 
+    /// <summary>The reply of a read that has found an interrupted turn.</summary>
+    private static readonly EntityReply mustWait = new();
+
+    /// <summary>What has to be finished before a turn can begin.</summary>
+    private enum Obstacle
+    {
+        None,
+        Deletion,
+        InterruptedTurn,
+    }
+
     public Activations Activations { get; } = new(context, shard);
+
+    private Resumption Resumption => field ??= new(context, shard, this);
 
     public EntityTurn NewTurn(string type, string key, ITurnSource source, TurnCaller caller) =>
         new(context, shard, type, key, source, caller);
@@ -28,7 +41,9 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<EntityReply> RunAsync(EntityTurn turn, CancellationToken cancellationToken)
     {
-        var reply = await StartAsync(turn, cancellationToken).ConfigureAwait(false);
+        EntityReply reply;
+        while (ReferenceEquals(reply = await StartAsync(turn, null, cancellationToken).ConfigureAwait(false), mustWait))
+            await Resumption.RunForReadAsync(turn, cancellationToken).ConfigureAwait(false);
         try
         {
             if (turn.Dependency is { } batch)
@@ -44,21 +59,26 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
     }
 
     /// <summary>Runs a turn. Its reply counts only once <see cref="EntityTurn.Dependency"/> is stored.</summary>
+    /// <param name="turn">The turn.</param>
+    /// <param name="place">The running turn in whose place it runs; null: it waits in the queue.</param>
+    /// <param name="cancellationToken">Stops its waits.</param>
     /// <exception cref="ShardStoreException">The turn has changed nothing.</exception>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public async ValueTask<EntityReply> StartAsync(EntityTurn turn, CancellationToken cancellationToken)
+    public async ValueTask<EntityReply> StartAsync(
+        EntityTurn turn, (Ticket Ticket, Activation Activation)? place, CancellationToken cancellationToken)
     {
-        if (context.StepInterceptor is { } test && !turn.Source.IsCall)
+        if (context.StepInterceptor is { } test && !turn.Source.IsCall && place is null)
             await test.BeforeWorkAsync().ConfigureAwait(false);
-        var ticket = new Ticket(turn);
-        var activation = Activations.Enter(ticket);
+        var ticket = place?.Ticket ?? new Ticket(turn);
+        var activation = place?.Activation ?? Activations.Enter(ticket);
         KeyLoader.Hold? hold = null;
         try
         {
             var prepared = turn.Source.PrepareAsync(turn);
-            var hasWaited = ticket.Started is not null;
-            if (ticket.Started is { } started)
+            var hasWaited = false;
+            if (place is null && ticket.Started is { } started)
             {
+                hasWaited = true;
                 await started.Task.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
                 if (Activations.Decline(activation, ticket) is { } declined)
                     return declined;
@@ -80,17 +100,25 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
 
             StoredValue? stored;
             EntityReply? known;
-            while (!TryBegin(turn, activation, out stored, out known))
+            while (Begin(turn, activation, out stored, out known) is not Obstacle.None and var obstacle)
             {
+                if (obstacle == Obstacle.InterruptedTurn && turn.IsReadOnly)
+                    return mustWait;
                 var entity = new Address { Type = turn.Type, Key = turn.Key };
-                await Erasure.StepAsync(context, shard, entity, cancellationToken).ConfigureAwait(false);
+                await (obstacle == Obstacle.Deletion
+                    ? Erasure.StepAsync(context, shard, entity, cancellationToken)
+                    : Resumption.RunAsync(ticket, activation, cancellationToken)).ConfigureAwait(false);
             }
 
             if (known is not null)
                 return Commit(turn, activation, stored, known);
             var reply = MethodRun.Reject(turn);
             if (reply is null && context.Guard.Concerns(shard.Shard.Shard, turn.Key))
-                reply = await GuardedTurn.RunAsync(ticket, activation, stored, cancellationToken).ConfigureAwait(false);
+            {
+                reply = await GuardedTurn.RunAsync(turn, ticket, activation, stored, cancellationToken)
+                    .ConfigureAwait(false);
+            }
+
             if (reply is null)
             {
                 ticket.Run = new(turn, activation, stored, hasOwnThread: hasWaited);
@@ -103,13 +131,19 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
         finally
         {
             turn.CloseCollections();
-            Activations.Leave(activation, ticket);
+            if (place is null)
+                Activations.Leave(activation, ticket);
             if (hold is { } held)
                 shard.Loader!.Release(held);
         }
     }
 
     private static bool HasFailed(WriteBatch? batch) => batch?.Outcome.Task is { IsCompleted: true, Result: not null };
+
+    /// <summary>Stored work waits for room without using up an attempt. A call that is half done cannot wait.</summary>
+    private static bool EndsTurn(ShardStoreException rejection, EntityTurn turn) =>
+        rejection.Failure == ShardStoreFailure.TooLarge
+        || (rejection.Failure == ShardStoreFailure.Overloaded && turn is { Source.IsCall: true, HasBegunMark: true });
 
     private static void Retire(Activation activation)
     {
@@ -129,12 +163,12 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
         }
     }
 
-    /// <summary>False: a deletion of the entity is incomplete.</summary>
+    /// <summary>Begins a turn, unless something is in its way.</summary>
     /// <param name="turn">The turn.</param>
     /// <param name="activation">Its entity.</param>
     /// <param name="stored">The state that it starts from.</param>
     /// <param name="known">Its reply, if no method needs to run.</param>
-    private bool TryBegin(EntityTurn turn, Activation activation, out StoredValue? stored, out EntityReply? known)
+    private Obstacle Begin(EntityTurn turn, Activation activation, out StoredValue? stored, out EntityReply? known)
     {
         using var view = shard.View();
         stored = view.Ahead(new(turn.Key, turn.Type));
@@ -143,7 +177,15 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
         // A deletion retires the object, so the turns of a current one need not look.
         var isNew = activation.Resident is null || HasFailed(activation.Pending);
         if (isNew && view.Ahead(Erasure.KeyOf(turn.Type, turn.Key)) is not null)
-            return false;
+            return Obstacle.Deletion;
+        // So does a turn that ends without its commit.
+        if ((isNew || activation.MayHaveBegunMark) && !turn.IsResumed)
+        {
+            activation.MayHaveBegunMark = view.Ahead(BegunMark.KeyOf(turn)) is not null;
+            if (activation.MayHaveBegunMark && !turn.IgnoresBegunMark)
+                return Obstacle.InterruptedTurn;
+        }
+
         turn.HasForeignIdleMark = isNew && IdleMark.IsForeign(turn, view);
         known = turn.Source.Begin(turn, view);
         if (known is null)
@@ -173,7 +215,7 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
             turn.Dependency = activation.Pending;
         }
 
-        return true;
+        return Obstacle.None;
     }
 
     private EntityReply Finish(EntityTurn turn, Activation activation, StoredValue? stored, EntityReply reply)
@@ -188,6 +230,7 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
         {
             if (reply.IsDone)
             {
+                reply.IsUnchanged = turn.Source is CallSource call && call.HasChangedNothing(turn);
                 turn.Calls?.Close(hasSucceeded: true);
                 turn.Source.End(turn, reply);
                 return Commit(turn, activation, stored, reply);
@@ -196,9 +239,9 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
         catch (Exception failure)
         {
             Retire(activation);
-            if (failure is not ShardStoreException { Failure: ShardStoreFailure.TooLarge } large)
+            if (failure is not ShardStoreException rejection || !EndsTurn(rejection, turn))
                 throw;
-            reply = EntityReply.Of(large);
+            reply = EntityReply.Of(rejection);
             EntityTelemetry.Rejects(turn, reply);
         }
 
@@ -211,12 +254,14 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
 
     private EntityReply Commit(EntityTurn turn, Activation activation, StoredValue? stored, EntityReply reply)
     {
-        if (turn.Staged is not { } changes)
+        if ((turn.HasBegunMark ? turn.Changes : turn.Staged) is not { } changes)
         {
             IdleMark.Touch(turn);
             return reply;
         }
 
+        if (changes.EndsTimers)
+            new EndedTimers(turn, changes).Settle();
         if (changes.DeletesEntity)
             Retire(activation);
         if (changes.HasMessages)
@@ -224,7 +269,7 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
         if (changes.HasEffects)
             RejectIfFull(turn, ValueKind.Effect, "unfinished effects");
         // An effect that fails is always parked, so the limit applies here. A retry makes room for it.
-        if (changes.HasEffects && turn.Source is not RetrySource)
+        if ((changes.HasEffects && turn.Source is not RetrySource) || changes.HasParked)
             RejectIfFull(turn, ValueKind.Parked, "parked items");
         turn.Dependency = activation.Pending = shard.Write(turn.Key, transaction =>
         {
@@ -236,6 +281,8 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
                     ShardStoreFailure.Unavailable, "An earlier write failed, or an operator changed the state.");
             }
 
+            if (turn.HasBegunMark)
+                BegunMark.Remove(turn, transaction);
             activation.PendingBytes += changes.WriteTo(transaction, turn.Source);
             if (!changes.DeletesEntity)
                 IdleMark.Keep(turn, transaction);

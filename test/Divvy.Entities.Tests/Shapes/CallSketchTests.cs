@@ -60,7 +60,7 @@ public sealed class CallSketchTests
         var cut = ByteString.CopyFrom(SketchOf(1).Span[..^1]);
 
         SketchOf(deep).ShouldBeEmpty();
-        SketchWriter.Write("M", broken, [new("node", typeof(Node), true)], serializer).ShouldBeEmpty();
+        SketchWriter.Write("M", broken, [new("node", typeof(Node), true)], serializer).Sketch.ShouldBeEmpty();
         CallSketch.Agree(ByteString.Empty, ByteString.Empty).ShouldBeFalse();
         CallSketch.Agree(cut, cut).ShouldBeFalse();
     }
@@ -84,14 +84,14 @@ public sealed class CallSketchTests
     {
         var first = new Journal([], pageBytes);
         foreach (var call in calls)
-            first.AddIntent(new() { Hash = call.Hash, Once = new() }, call.Sketch);
+            first.AddIntent(new() { Once = new() }, call);
         return new([.. first.Pages.TakeChanged().Select(page => JournalPage.Parser.ParseFrom(page.Bytes))], pageBytes);
     }
 
     private static CallIdentity IdentityOf<T>(T value) => new(serializer.ToBytes(value), SketchOf(value), SketchOf(value));
 
     private static ByteString SketchOf<T>(T value, string method = "M") =>
-        SketchWriter.Write(method, new() { Arguments = { serializer.ToBytes(value) } }, [new("value", typeof(T), true)], serializer);
+        SketchWriter.Write(method, new() { Arguments = { serializer.ToBytes(value) } }, [new("value", typeof(T), true)], serializer).Sketch;
 
     [JsonDerivedType(typeof(Leaf), "leaf")]
     private record Node

@@ -94,11 +94,11 @@ internal sealed class CallMethod<TRequest, TReply>(IShardCallHandler<TRequest, T
         string? key,
         TRequest request,
         Deadline deadline,
-        TrustedCaller? caller,
+        bool isOfHost,
         CancellationToken cancellationToken)
     {
         RequestKey.Enter(host.Namespace, admission, key);
-        var shard = new Shard(host, admission, key) { Deadline = deadline, Caller = caller };
+        var shard = new Shard(host, admission, key) { Deadline = deadline, IsOfHost = isOfHost };
         var hash = LeasedKey.HashOf(key);
         var taken = host.Copies.BeginWriteAsync(admission.Shard, hash, writer: null);
         // Asked once: it may complete at any moment.

@@ -31,7 +31,7 @@ internal abstract class RunningCall : OngoingCall, IQueuedWork
 
     public ActivityContext Parent { get; set; }
 
-    protected TrustedCaller? Caller { get; private set; }
+    protected bool IsOfHost { get; private set; }
 
     /// <summary>The line's reader runs it, and sends its answer with others.</summary>
     protected bool IsInline { get; private set; }
@@ -53,7 +53,7 @@ internal abstract class RunningCall : OngoingCall, IQueuedWork
         Key = head.HasKey ? Encoding.UTF8.GetString(head.Key) : null;
         Within = head.Within.IsEmpty ? null : Encoding.UTF8.GetString(head.Within);
         Parent = TraceContext.Read(head.Trace);
-        Caller = Line.TrustedCallerOf(Number, head);
+        IsOfHost = Line.IsOfHost(head);
         if (Key is { } key)
             Admission.Note(key);
     }
@@ -97,7 +97,7 @@ internal abstract class RunningCall : OngoingCall, IQueuedWork
     protected void Clear()
     {
         (Line, Admission, Place, Key, Within, Parent, activity) = (null!, null!, null!, null, null, default, null);
-        Caller = null;
+        IsOfHost = false;
     }
 }
 
@@ -121,7 +121,7 @@ internal sealed class RunningCall<TRequest, TReply> : RunningCall
         try
         {
             var deadline = new Deadline(Line.Door.Time, DueMs);
-            reply = method.InvokeAsync(Line.Host, Admission, Key, request, deadline, Caller, Token).GetAwaiter();
+            reply = method.InvokeAsync(Line.Host, Admission, Key, request, deadline, IsOfHost, Token).GetAwaiter();
         }
         catch (Exception failure)
         {

@@ -20,7 +20,6 @@ internal sealed class ServerConnection : InboundConnection, ITicked
 {
     private readonly int maxReplyBytes;
     private readonly CallerRights rights;
-    private readonly CheckpointSender checkpoints;
     private readonly SenderClock callerClock = new();
     private readonly Lock gate = new();
     private readonly Dictionary<uint, OngoingCall> calls = [];
@@ -33,7 +32,6 @@ internal sealed class ServerConnection : InboundConnection, ITicked
         Door = door;
         this.maxReplyBytes = maxReplyBytes;
         this.rights = rights;
-        checkpoints = new CheckpointSender(Writer, door.Time);
     }
 
     public CallEndpoint Door { get; }
@@ -109,9 +107,8 @@ internal sealed class ServerConnection : InboundConnection, ITicked
         return Interlocked.CompareExchange(ref turn, begun + 1, begun) == begun;
     }
 
-    /// <summary>Null: the caller is no host, or has only forwarded the call.</summary>
-    public TrustedCaller? TrustedCallerOf(uint number, in CallHead head) =>
-        rights.Peer is { IsHost: true } && !head.IsForwarded ? new(checkpoints, number) : null;
+    /// <summary>False: the caller is no host, or has only forwarded the call.</summary>
+    public bool IsOfHost(in CallHead head) => rights.Peer is { IsHost: true } && !head.IsForwarded;
 
     public void Forget(uint number)
     {
@@ -149,9 +146,6 @@ internal sealed class ServerConnection : InboundConnection, ITicked
                 return TakeCall(number, body);
             case FrameKind.Piece:
                 Incoming.Keep(number, body);
-                break;
-            case FrameKind.CheckpointKept:
-                checkpoints.Confirm(number);
                 break;
             case FrameKind.Clock:
                 callerClock.Heard(number, Door.NowMs);

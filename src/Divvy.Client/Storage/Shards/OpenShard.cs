@@ -77,6 +77,8 @@ internal sealed class OpenShard
     /// <summary>Whether an operator has paused the timers and messages of the namespace.</summary>
     public bool IsPaused => services.Pause is not null;
 
+    public bool AreWritesPaused => services.Pause is { Writes: true };
+
     /// <summary>Changes with every write, and with the owner.</summary>
     public string Version => $"{Claim.Generation}/{committer.Sequence}";
 

@@ -37,7 +37,12 @@ internal readonly struct WorkValues(ShardTransaction transaction, string type, s
     {
         if (transaction.Find(value) is not { } stored || stored.ToWork(value, nowMs: 0) is not { } work)
             return false;
-        switch (WorkMachine.Next(work.State with { IsOfFormerIncarnation = work.Incarnation < incarnation }, command))
+        var state = work.State with
+        {
+            IsOfFormerIncarnation = work.Incarnation < incarnation,
+            IsHalfDone = work.Turn is { } turn && transaction.Contains(new(key, $"{turn.JournalName(type)}0")),
+        };
+        switch (WorkMachine.Next(state, command))
         {
             case WorkStep.Remove:
                 transaction.Remove(value);

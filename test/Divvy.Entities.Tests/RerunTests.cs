@@ -231,20 +231,6 @@ public sealed class RerunTests
         (await world.ValuesAsync("k", ValueKind.Run, nameof(Scripted))).ShouldBeEmpty();
     }
 
-    [Fact]
-    public async Task Timer_CancelledAfterAFailedRun_LeavesNoJournal()
-    {
-        await using var world = await World.StartAsync();
-        world.Programs["pay"] = async run => throw new FormatException($"{await run["wallet"].AppendAsync("x")}");
-        await world.Scripted("k").RunInAsync(TimeSpan.Zero, "pay");
-        await world.Cluster.WaitForEntitiesAsync();
-        (await world.ValuesAsync("k", ValueKind.Run, nameof(Scripted))).Count.ShouldBe(1);
-
-        await world.Scripted("k").CancelAsync();
-
-        (await world.ValuesAsync("k", ValueKind.Run, nameof(Scripted))).ShouldBeEmpty();
-    }
-
     private static async Task<T> CrashInAsync<T>(World world, string step, Func<Task<T>> start)
     {
         world.Script.Hold(step);

@@ -23,9 +23,6 @@ public sealed class RunOwnershipTests
         world.Programs["buy"] = async run =>
         {
             Task reserving = Task.WhenAll(Enumerable.Range(0, 20).Select(_ => run["stock"].AppendAsync("reserve")));
-            // It only makes the payment of the first run late.
-            if (world.Script.RunsOf("pay") == 0)
-                await reserving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await run["wallet"].AppendAsync("pay");
             await reserving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return reserving.IsFaulted ? throw new FormatException() : "done";

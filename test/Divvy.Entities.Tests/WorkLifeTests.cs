@@ -50,7 +50,7 @@ public sealed class WorkLifeTests(ITestOutputHelper output)
             await Task.WhenAll(Enumerable.Range(0, 18).Select(_ => run["large"].ItemsAsync()));
             throw new FormatException($"{await run["wallet"].AppendAsync("x")}");
         };
-        await world.Scripted("k").RunInAsync(TimeSpan.Zero, "copy");
+        await world.Scripted("k").RunNowWithHandlerAsync("copy");
         await world.Cluster.WaitForEntitiesAsync();
         (await world.ValuesAsync("k", ValueKind.Run, nameof(Scripted))).Count.ShouldBeGreaterThan(100);
 

@@ -195,7 +195,7 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
     /// <summary>Whether the named receipt alone stops every other attempt: it lasts as long as that of a slot, and only
     /// a later call of its lane replaces it. An older owner does not compare sequences, and needs the slot.</summary>
     private bool IsOrderedByItsLane(EntityTurn turn) =>
-        call.Once is { Sequence: > 0, IsLasting: false, IsOptional: false }
+        call.Once is { Sequence: > 0, IsOptional: false }
         && !turn.Context.Transport.OlderInstances.MayBePresent;
 
     /// <summary>Null: the receipt is kept until its caller no longer needs it.</summary>

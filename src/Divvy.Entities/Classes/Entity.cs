@@ -103,7 +103,7 @@ public abstract class Entity : IEntityContract
         where T : class, IEntityContract => Schedule<T>(name, dueAt, null);
 
     /// <summary>Sets a timer that calls a method of this entity until it is cancelled. It replaces the timer with the
-    /// same name.</summary>
+    /// same name, but the occurrences of a recurring one that are due still run.</summary>
     /// <typeparam name="T">This entity's class.</typeparam>
     protected EntitySender<T> Schedule<T>(string name, Recurrence recurrence)
         where T : class, IEntityContract
@@ -112,8 +112,8 @@ public abstract class Entity : IEntityContract
         return Schedule<T>(name, TimerPolicy.First(recurrence.Schedule, Now), recurrence.Schedule);
     }
 
-    /// <summary>Cancels a timer, even if it is due, is being retried or is parked. An unknown name has no effect.
-    /// </summary>
+    /// <summary>Cancels a timer, even if it is due, is being retried or is parked. An occurrence that has changed
+    /// another entity goes to its failure handler, or is parked. An unknown name has no effect.</summary>
     protected void CancelTimer(string name) => Turn.CancelTimer(CheckName(name));
 
     /// <summary>Lists this entity's timers, the earliest first. It includes the changes of this turn.</summary>

@@ -54,6 +54,9 @@ internal abstract class JournaledCalls
 
     public RunThread Thread => thread;
 
+    /// <summary>How many calls are on their way, or wait for their callees.</summary>
+    public int InFlight => Inspect(_ => replies.InFlight);
+
     /// <summary>Why the run must not continue, even if its code has caught that exception; null: it may.</summary>
     public Exception? Stopped => stopped;
 

@@ -40,7 +40,8 @@ public sealed class EntityTurn
         Thread = new(shard.Time);
     }
 
-    /// <summary>Cancelled when the turn times out, the application cancels its call, or the shard is lost.</summary>
+    /// <summary>Cancelled when the turn times out, the shard is lost, or the application cancels its call before
+    /// the turn has changed another entity.</summary>
     public CancellationToken CancellationToken => (cancellation ??= new(this)).Token;
 
     /// <summary>The turn whose method the current code runs in, or has run in.</summary>

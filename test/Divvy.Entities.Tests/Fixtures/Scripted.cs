@@ -12,6 +12,10 @@ public sealed class Scripted(Programs programs, EntityClient entities) : Entity<
 
     public void RunIn(TimeSpan delay, string program) => Schedule<Scripted>("timer", delay).Run(program);
 
+    public void RunNowWithHandler(string program) => Schedule<Scripted>("timer", TimeSpan.Zero).OnFailure(Failed).Run(program);
+
+    public void Failed(FinalFailure failure) => State.Add(failure.Message);
+
     public void RunEvery(TimeSpan interval, string program) =>
         Schedule<Scripted>("timer", Recurrence.Every(interval, MissedOccurrences.FireAll)).Run(program);
 

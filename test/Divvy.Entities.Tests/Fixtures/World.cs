@@ -43,7 +43,7 @@ internal sealed class World : IAsyncDisposable
             (cluster.TimeProvider, cluster.Shards, cluster.UseDatabase) = (world.Clock, Shards, database is not null);
             cluster.ConfigureWebHost = host => host.ConfigureServices(services =>
             {
-                services.AddSingleton(world.Programs).AddEntity<Scripted>().AddSingleton(world.ShelfCode).AddEntity<Shelf>();
+                services.AddSingleton(world.Programs).AddEntity<Scripted>().AddSingleton(world.ShelfCode).AddEntity<Shelf>().AddEntity<Biller>();
                 services.AddEntityClient(Space, entities => entities.RerunPatience = TimeSpan.FromMilliseconds(50));
                 services.AddSingleton(world.Script).AddScoped<Scoped>().AddEntity<Probe>().AddEntityClient(Space, options);
                 services.AddSingleton(world.Attempts).AddEntity<Clerk>().AddEffect<Outside>().AddEffect<Feed>(feed => feed.IsOrdered = true);
@@ -64,6 +64,8 @@ internal sealed class World : IAsyncDisposable
     public EntityRef<Probe> this[string key] => ClientFor(key).Get<Probe>(key);
 
     public EntityRef<Scripted> Scripted(string key) => ClientFor(key).Get<Scripted>(key);
+
+    public EntityRef<Biller> Biller(string key) => ClientFor(key).Get<Biller>(key);
 
     public EntityRef<Clerk> Clerk(string key) => ClientFor(key).Get<Clerk>(key);
 

@@ -1,0 +1,131 @@
+using Divvy.Client.Storage;
+using Divvy.Entities.Tests.Fixtures;
+using Divvy.StorageFormats;
+using Divvy.TestKit;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Divvy.Entities.Tests;
+
+/// <summary>A turn that has changed another entity finishes before any other turn of its entity (E33).</summary>
+[Trait("Category", "Slow")]
+public sealed class InterruptedTurnTests
+{
+    [Theory]
+    [InlineData("call")]
+    [InlineData("large call")]
+    [InlineData("keyed call")]
+    [InlineData("message")]
+    [InlineData("timer")]
+    public async Task Turn_InterruptedByACrash_FinishesBeforeASecondPayment(string cause)
+    {
+        await using var world = await World.StartAsync(3, more: services => services.AddShardStore(World.Space, store => store.MaxValueBytes = 8000));
+        await InterruptAsync(world, cause);
+
+        await world.Biller("k").PayAsync("");
+        await world.AdvanceAsync(TimeSpan.FromMinutes(1));
+
+        (await world["wallet"].ItemsAsync()).ShouldBe(["pay"]);
+        (await world.ValuesAsync("k", ValueKind.Begun, nameof(Biller))).ShouldBeEmpty();
+        (await world.ValuesAsync("k", ValueKind.Run, nameof(Biller))).ShouldBeEmpty();
+        (await world.ValuesAsync("k", ValueKind.Parked, nameof(Biller))).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task Call_InterruptedByACrash_FinishesBeforeReads()
+    {
+        await using var world = await World.StartAsync(3);
+        await InterruptAsync(world, "call");
+
+        var reads = await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => world.Biller("k").ItemsAsync()));
+
+        reads.ShouldAllBe(items => items.Count == 1);
+        world.Script.RunsOf("paid").ShouldBe(2);
+    }
+
+    [Theory]
+    [InlineData("call")]
+    [InlineData("keyed call")]
+    public async Task Call_WhoseCallerIsGone_FinishesAfterALongOutage(string cause)
+    {
+        await using var world = await World.StartAsync(3);
+        await InterruptAsync(world, cause);
+
+        await world.AdvanceAsync(TimeSpan.FromDays(3));
+
+        world.Script.RunsOf("paid").ShouldBe(2);
+        (await world.Biller("k").ItemsAsync()).ShouldBe(["paid"]);
+        (await world["wallet"].ItemsAsync()).ShouldBe(["pay"]);
+    }
+
+    [Fact]
+    public async Task Call_WhoseCallerIsGone_AndThatThenFails_IsParked_AndAnOperatorFinishesIt()
+    {
+        await using var world = await World.StartAsync(3);
+        await InterruptAsync(world, "call");
+        world.Script.Fail("paid");
+        await world.AdvanceAsync(TimeSpan.FromMinutes(1));
+        await world.AdvanceAsync(TimeSpan.FromDays(30));
+        world.Script.Steps.Clear();
+
+        await world.RetryParkedAsync("k", nameof(Biller));
+
+        (await world.Biller("k").ItemsAsync()).ShouldBe(["paid"]);
+        (await world["wallet"].ItemsAsync()).ShouldBe(["pay"]);
+    }
+
+    [Fact]
+    public async Task Call_ThatItsCallerCancelsAfterAChange_Finishes()
+    {
+        await using var world = await World.StartAsync(1);
+        var held = new TaskCompletionSource();
+        world.Script.Steps["paid"] = held.Task.WaitAsync;
+        using var cancellation = new CancellationTokenSource();
+        var call = world.Biller("k").PayAsync("", cancellation.Token);
+        await world.EnteredAsync("paid");
+
+        await cancellation.CancelAsync();
+        await Should.ThrowAsync<OperationCanceledException>(call);
+        held.SetResult();
+
+        (await world.Biller("k").ItemsAsync()).ShouldBe(["paid"]);
+        world.Script.RunsOf("paid").ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task Mark_OfATurnThatAnEarlierVersionHasFinished_IsOnlyRemoved()
+    {
+        await using var world = await World.StartAsync(1);
+        StoredValue mark = null!;
+        world.Script.Steps["paid"] = async _ => mark = (await world.ValuesAsync("k", ValueKind.Begun, nameof(Biller)))[""];
+        await world.Biller("k").PayAsync("");
+        await world.Biller("k").DeleteAsync();
+        await world.WriteAsync("k", ValueNames.Of(nameof(Biller), ValueKind.Begun), mark);
+
+        await world.AdvanceAsync(TimeSpan.FromHours(1));
+
+        (await world.ValuesAsync("k", ValueKind.Begun, nameof(Biller))).ShouldBeEmpty();
+        (await world["wallet"].ItemsAsync()).ShouldBe(["pay"]);
+    }
+
+    /// <summary>Crashes the owner after the payment. A call comes from that owner, so nobody retries it.</summary>
+    private static async Task InterruptAsync(World world, string cause)
+    {
+        var owner = world.Cluster.OwnerOf("k");
+        var entity = owner.Services.GetRequiredService<EntityClient>().Get<Biller>("k");
+        world.Script.Hold("paid");
+        using var gone = new CancellationTokenSource();
+        var started = cause switch
+        {
+            "call" => entity.PayAsync("", gone.Token),
+            "large call" => entity.PayAsync(new('.', 30_000), gone.Token),
+            "keyed call" => entity.WithIdempotencyKey("one").PayAsync("", gone.Token),
+            "message" => world.Biller("from").OrderAsync("k", CancellationToken.None),
+            _ => entity.PayInAsync(TimeSpan.Zero, hasHandler: false, CancellationToken.None),
+        };
+        await world.EnteredAsync("paid");
+        await gone.CancelAsync();
+        await started.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        world.Script.Steps.Clear();
+        await owner.CrashAsync();
+    }
+}

@@ -1,0 +1,291 @@
+using Divvy.Entities.Protocol;
+using Divvy.Entities.Tests.Fixtures;
+using Divvy.StorageFormats;
+using Divvy.TestKit;
+using Google.Protobuf;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Divvy.Entities.Tests;
+
+/// <summary>A later run gets the recorded replies in their order, and no clock decides about a failure (E32).</summary>
+[Trait("Category", "Slow")]
+public sealed class ReplyOrderTests
+{
+    [Theory]
+    [InlineData("branches")]
+    [InlineData("each")]
+    [InlineData("left thread")]
+    public async Task Replies_ThatArrivedInAnotherOrderThanTheirCalls_HaveThatOrderInTheRetry(string style)
+    {
+        await using var world = await World.StartAsync();
+        var slow = world.Script.Hold("slow");
+        world.Programs["lines"] = async run =>
+        {
+            var count = 0;
+            Task[] reads = [run["a"].LookAsync("slow"), run["b"].LookAsync("fast")];
+            if (style == "each")
+            {
+                await foreach (var read in Task.WhenEach(reads))
+                    await AddLineAsync(Array.IndexOf(reads, read));
+            }
+            else
+            {
+                await Task.WhenAll(reads.Select(async (read, index) =>
+                {
+                    await read.ConfigureAwait(style == "branches");
+                    await AddLineAsync(index);
+                }));
+            }
+
+            await world.Script.RunAsync("end", default);
+            return "done";
+
+            Task AddLineAsync(int index) => run["lines"].AppendAsync($"{index} is line {++count}");
+        };
+
+        await RunTwiceAsync(world, "lines", async () =>
+        {
+            await world.EnteredAsync("1 is line 1");
+            slow.SetResult();
+        });
+
+        (await world.Scripted("k").ResultsAsync()).ShouldBe(["done"]);
+        (await world["lines"].ItemsAsync()).ShouldBe(["1 is line 1", "0 is line 2"]);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Reply_ThatCameAfterATimeoutOfTheCode_ComesAfterItInTheRetry(bool isRead)
+    {
+        await using var world = await World.StartAsync();
+        var slow = world.Script.Hold("slow");
+        world.Programs["ship"] = async run =>
+        {
+            var shipping = isRead ? run["a"].LookAsync("slow") : run["a"].AppendAsync("slow");
+            var isLate = await Task.WhenAny(shipping, Task.Delay(100, run.Token)) != shipping;
+            await run["wallet"].AppendAsync(isLate ? "refund" : "keep");
+            await shipping;
+            await world.Script.RunAsync("end", default);
+            return "done";
+        };
+
+        await RunTwiceAsync(world, "ship", async () =>
+        {
+            await world.EnteredAsync("refund");
+            slow.SetResult();
+        });
+
+        (await world.Scripted("k").ResultsAsync()).ShouldBe(["done"]);
+        (await world["wallet"].ItemsAsync()).ShouldBe(["refund"]);
+    }
+
+    [Fact]
+    public async Task Failure_ThatWasHeldUntilATimeoutOfTheCode_IsFinal()
+    {
+        await using var world = await World.StartAsync();
+        var slow = world.Script.Hold("slow");
+        var timeout = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        TurnCalls calls = null!;
+        world.Script.Fail("ship");
+        world.Programs["ship"] = async run =>
+        {
+            var other = run["b"].AppendAsync("slow");
+            var shipping = run["a"].AppendAsync("ship");
+            calls = EntityTurn.Current!.Calls!;
+            await Task.WhenAny(shipping, timeout.Task);
+            await run["wallet"].AppendAsync("refund");
+            await other;
+            await Task.WhenAny(shipping);
+            await world.Script.RunAsync("end", default);
+            return $"{shipping.Status}";
+        };
+
+        await RunTwiceAsync(world, "ship", async () =>
+        {
+            await Eventually.Until(() => world.Script.RunsOf("ship") == 1 && calls?.InFlight == 1, "the failure");
+            timeout.SetResult();
+            await world.EnteredAsync("refund");
+            slow.SetResult();
+        });
+
+        (await world.Scripted("k").ResultsAsync()).ShouldBe(["Faulted"]);
+        (await world["a"].ItemsAsync()).ShouldBeEmpty();
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Failure_BesideABranchWithSeveralChanges_IsTriedAgain(bool staysOnThread)
+    {
+        await using var world = await World.StartAsync();
+        world.Script.Fail("reserve");
+        world.Programs["buy"] = async run =>
+        {
+            await Task.WhenAll(run["stock"].AppendAsync("reserve"), PayAsync());
+            return "done";
+
+            async Task PayAsync()
+            {
+                for (var part = 0; part < 10; part++)
+                    await run["wallet"].AppendAsync("pay").ConfigureAwait(staysOnThread);
+            }
+        };
+
+        await RunTwiceAsync(world, "buy");
+
+        (await world.Scripted("k").ResultsAsync()).ShouldBe(["done"]);
+        (await world["wallet"].ItemsAsync()).Count.ShouldBe(10);
+    }
+
+    [Fact]
+    public async Task Failure_BesideABranchThatPolls_IsNotHeldForEver()
+    {
+        await using var world = await World.StartAsync(1);
+        world.Script.Fail("reserve");
+        world.Programs["poll"] = async run =>
+        {
+            var reserving = run["stock"].AppendAsync("reserve");
+            while (!reserving.IsCompleted)
+                await run["other"].ItemsAsync();
+            return $"{reserving.Status}";
+        };
+
+        (await world.Scripted("k").RunAsync("poll")).ShouldBe("Faulted");
+    }
+
+    [Fact]
+    public async Task Retry_WithAReadMoreAndItsCallsInAnotherOrder_Finishes()
+    {
+        await using var world = await World.StartAsync();
+        world.Programs["all"] = async run =>
+        {
+            var isRetry = world.Script.RunsOf("end") > 0;
+            if (isRetry)
+                await run["not cached"].ItemsAsync();
+            foreach (var key in isRetry ? "cba" : "abc")
+                await run[$"{key}"].AppendAsync("x");
+            await world.Script.RunAsync("end", default);
+            return "done";
+        };
+
+        await RunTwiceAsync(world, "all");
+
+        (await world.Scripted("k").ResultsAsync()).ShouldBe(["done"]);
+        world.Script.RunsOf("x").ShouldBe(3);
+    }
+
+    [Fact]
+    public async Task Arguments_WhoseSetsAndDictionariesHaveAnotherOrder_AreTheSame()
+    {
+        await using var world = await World.StartAsync();
+        world.Programs["note"] = async run =>
+        {
+            string[] names = world.Script.RunsOf("end") == 0 ? ["a", "b", "c"] : ["c", "a", "b"];
+            await run.Entities.Get<Biller>("b").NoteAsync(names.ToDictionary(name => name, name => (int)name[0]), [.. names]);
+            await world.Script.RunAsync("end", default);
+            return "done";
+        };
+
+        await RunTwiceAsync(world, "note");
+
+        (await world.Scripted("k").ResultsAsync()).ShouldBe(["done"]);
+        (await world.Biller("b").ItemsAsync()).ShouldBe(["3 3"]);
+    }
+
+    [Theory]
+    [InlineData(false, "True")]
+    [InlineData(true, "False")]
+    public async Task Call_ThatChangedNothing_IsMadeAgain_UnlessAChangeHasFollowed(bool isFollowed, string result)
+    {
+        await using var world = await World.StartAsync();
+        world.Programs["take"] = async run =>
+        {
+            var isTaken = await run.Entities.Get<Biller>("stock").TryTakeAsync("seat");
+            if (isFollowed)
+                await run["mail"].AppendAsync($"{isTaken}");
+            await world.Script.RunAsync("end", default);
+            return $"{isTaken}";
+        };
+
+        await RunTwiceAsync(world, "take", async () =>
+        {
+            await world.EnteredAsync("end");
+            await world.Biller("stock").AddAsync("seat");
+        });
+
+        (await world.Scripted("k").ResultsAsync()).ShouldBe([result]);
+    }
+
+    [Fact]
+    public async Task Call_ThatHasUsedItsTurnId_CountsAsAChange()
+    {
+        await using var world = await World.StartAsync();
+        world.Programs["id"] = async run =>
+        {
+            await run.Entities.Get<Biller>("provider").ShowIdAsync();
+            throw new FormatException();
+        };
+
+        (await Should.ThrowAsync<EntityException>(world.Scripted("k").RunAsync("id"))).MayHaveRun.ShouldBeTrue();
+    }
+
+    [Fact]
+    public async Task Rejection_OfAKeyedRequestWhoseCallChangedNothing_IsNotStored()
+    {
+        await using var world = await Web.StartAsync(app => app.MapPost("/book", async (EntityClient entities) =>
+            await entities.Get<Biller>("stock").TryTakeAsync("seat") ? Results.Ok() : Results.Conflict()).WithIdempotencyKey());
+        (await Web.PostAsync(world.Cluster.Instances[0], "/book")).ShouldStartWith("409");
+        await world.Biller("stock").AddAsync("seat");
+
+        (await Web.PostAsync(world.Cluster.Instances[1], "/book")).ShouldStartWith("200");
+    }
+
+    /// <summary>Version 0.4.0 has left the same journal for both programs: a failure, and then a change.</summary>
+    [Theory]
+    [InlineData(true, "refunded", 0)]
+    [InlineData(false, "reserved", 1)]
+    public async Task Failure_InAJournalOfAReleasedVersion_IsFinalOnlyIfAChangeNeedsIt(bool isReaction, string result, int reserved)
+    {
+        await using var world = await World.StartAsync(1);
+        world.Script.Fail("reserve");
+        world.Programs["buy"] = async run =>
+        {
+            var reserving = run["stock"].AppendAsync("reserve");
+            if (isReaction || world.Script.RunsOf("end") == 0)
+                await Task.WhenAny(reserving);
+            await run["wallet"].AppendAsync("change");
+            await world.Script.RunAsync("end", default);
+            await Task.WhenAny(reserving);
+            return reserving.IsFaulted ? "refunded" : "reserved";
+        };
+
+        await RunTwiceAsync(world, "buy", async () =>
+        {
+            await world.Cluster.WaitForEntitiesAsync();
+            var (name, stored) = (await world.ValuesAsync("k", ValueKind.Run, nameof(Scripted))).Single();
+            var page = JournalPage.Parser.ParseFrom(stored.Bytes);
+            page.Protocol = 2;
+            foreach (var entry in page.Entries)
+                entry.Giving = Giving.OnArrival;
+            await world.WriteAsync("k", ValueNames.Of(nameof(Scripted), ValueKind.Run, name), new(page.ToByteArray(), 0));
+        });
+
+        (await world.Scripted("k").ResultsAsync()).ShouldBe([result]);
+        (await world["stock"].ItemsAsync()).Count.ShouldBe(reserved);
+        (await world["wallet"].ItemsAsync()).ShouldBe(["change"]);
+    }
+
+    /// <summary>Runs a program as a message, whose first attempt fails at the step "end" if not earlier.</summary>
+    private static async Task RunTwiceAsync(World world, string program, Func<Task>? duringFirstRun = null)
+    {
+        world.Script.Fail("end");
+        await world.Scripted("from").TellAsync("k", program);
+        await (duringFirstRun?.Invoke() ?? Task.CompletedTask);
+        await world.Cluster.WaitForEntitiesAsync();
+        world.Script.Steps.Clear();
+        await world.AdvanceAsync(TimeSpan.FromMinutes(1));
+    }
+}

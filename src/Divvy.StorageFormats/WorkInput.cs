@@ -39,4 +39,7 @@ internal enum WorkInput
 
     /// <summary>An operator drops it.</summary>
     Drop,
+
+    /// <summary>An operator drops it, and says that its failure handler must not run.</summary>
+    Discard,
 }

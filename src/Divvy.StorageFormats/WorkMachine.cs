@@ -9,7 +9,8 @@ namespace Divvy.StorageFormats;
 /// outcomes of attempts, and <see cref="StoredWork"/> finds the work in every kind of value, so no command can
 /// overlook a phase.</para>
 /// <para>A failure handler undoes things. So it runs only if the work has really failed or was cancelled, and not if a
-/// result was lost or a deployment has removed the method. That work is parked.</para></remarks>
+/// result was lost or a deployment has removed the method. That work is parked, until an operator retries or drops it.
+/// </para></remarks>
 internal static class WorkMachine
 {
     public static WorkStep Next(WorkState work, WorkInput input) => input switch
@@ -23,7 +24,8 @@ internal static class WorkMachine
         WorkInput.Delete => Delete(work),
         WorkInput.Expire => RemoveIf(work.Phase == WorkPhase.Scheduled),
         WorkInput.Retry => work.Phase == WorkPhase.Parked ? WorkStep.Restart : WorkStep.Keep,
-        WorkInput.Drop => RemoveIf(work.Phase == WorkPhase.Parked),
+        WorkInput.Drop when work is { Phase: WorkPhase.Parked, HasFailureHandler: true } => WorkStep.HandleFailure,
+        WorkInput.Drop or WorkInput.Discard => RemoveIf(work.Phase == WorkPhase.Parked),
         _ => throw new ArgumentOutOfRangeException(nameof(input)),
     };
 

@@ -15,20 +15,12 @@ internal static class EntitiesCommand
     private const int PreviewLength = 60;
     private const int ShownEvents = 10;
 
-    private delegate Task<ValuesChanged> ParkedChange(
-        ValueClient client,
-        string type,
-        string key,
-        string id,
-        Dictionary<string, byte[]> values,
-        CancellationToken cancel);
-
     public static Command Create(AdminVerb verb) =>
         new("entities", "Show entities, retry or drop parked work, rebuild projections, and replay sources.")
         {
             StatusCommands.Status(verb), StatusCommands.Exceptions(verb), List(verb), Show(verb),
-            WorkCommands.Parked(verb), WorkCommands.Retrying(verb), Retry(verb), Drop(verb),
-            WorkCommands.RetryAll(verb), WorkCommands.DropAll(verb),
+            WorkCommands.Parked(verb), WorkCommands.Retrying(verb), Retry(verb), DropCommands.Drop(verb),
+            WorkCommands.RetryAll(verb), DropCommands.DropAll(verb),
             Timer(verb, "fire", "Fire a timer now.", "It fires now. A recurring timer then continues from now."),
             Timer(verb, "cancel", "Delete a timer.", "Cancelled."),
             ProjectionCommands.List(verb), ProjectionCommands.Rebuild(verb), ProjectionCommands.Adopt(verb),
@@ -99,48 +91,35 @@ internal static class EntitiesCommand
         });
     }
 
-    private static Command Retry(AdminVerb verb) => Change(
-        verb, "retry", "Run a parked message once more.",
-        "It will run now. If it fails again, it stays parked: see 'divvy entities show'.",
-        (client, type, key, id, _, cancel) =>
-        {
-            var (name, expiresMs) = EntityItem.RetryOrder(type, id);
-            return client.SetAsync(key, name, new([], expiresMs), cancel);
-        });
-
-    private static Command Drop(AdminVerb verb) => Change(
-        verb, "drop", "Delete a parked message.", "Dropped.",
-        async (client, type, key, id, values, cancel) =>
-        {
-            var names = EntityItem.DropOrder(type, id, values);
-            var dropped = await client.DeleteAsync(key, names[0], cancel);
-            foreach (var page in names.Skip(1))
-                await client.DeleteAsync(key, page, cancel);
-            return dropped;
-        });
-
-    private static Command Change(AdminVerb verb, string name, string description, string done, ParkedChange change)
+    private static Command Retry(AdminVerb verb)
     {
-        var (type, key) = (TypeArgument(), ValuesCommand.KeyArgument());
-        var id = new Argument<string>("ID") { Description = "As 'divvy entities parked' shows it." };
-        return verb.InNamespace(name, description, [type, key, id], async (call, cancel) =>
+        var type = TypeArgument();
+        var key = ValuesCommand.KeyArgument();
+        var id = IdArgument();
+        return verb.InNamespace("retry", "Run a parked message once more.", [type, key, id], (call, cancel) =>
         {
             var parsed = call.Parsed;
-            var one = (Type: parsed.GetRequiredValue(type), Key: parsed.GetRequiredValue(key));
-            var parked = ValueNames.Of(one.Type, ValueKind.Parked, parsed.GetRequiredValue(id));
-            var values = await ReadAsync(call, one.Key, cancel)
-                .ToDictionaryAsync(value => value.Name, value => value.Bytes, cancellationToken: cancel);
-            if (!values.ContainsKey(parked))
-            {
-                throw new CommandException(
-                    ExitCode.NotFound, $"{one.Type} '{one.Key}' has no parked message {parsed.GetValue(id)}");
-            }
-
-            call.Say(await change(new(call), one.Type, one.Key, parsed.GetRequiredValue(id), values, cancel), done);
+            return RetryAsync(
+                call, parsed.GetRequiredValue(type), parsed.GetRequiredValue(key), parsed.GetRequiredValue(id), cancel);
         });
     }
 
-    private static Argument<string> TypeArgument() => new("CLASS") { Description = "The entity's class." };
+    private static async Task RetryAsync(AdminCall call, string type, string key, string id, CancellationToken cancel)
+    {
+        var parked = ValueNames.Of(type, ValueKind.Parked, id);
+        if (!await ReadAsync(call, key, cancel).AnyAsync(value => value.Name == parked, cancel))
+            throw NotParked(type, key, id);
+        var (name, expiresMs) = EntityItem.RetryOrder(type, id);
+        var changed = await new ValueClient(call).SetAsync(key, name, new([], expiresMs), cancel);
+        call.Say(changed, "It will run now. If it fails again, it stays parked: see 'divvy entities show'.");
+    }
+
+    public static CommandException NotParked(string type, string key, string id) =>
+        new(ExitCode.NotFound, $"{type} '{key}' has no parked message {id}");
+
+    public static Argument<string> TypeArgument() => new("CLASS") { Description = "The entity's class." };
+
+    public static Argument<string> IdArgument() => new("ID") { Description = "As 'divvy entities parked' shows it." };
 
     public static Option<int> LimitOption() =>
         TypedOption.Number("--limit", 100, 1, 1_000_000, "Show at most this many.");

@@ -41,14 +41,14 @@ internal sealed class EntityApi(AdminCall call)
         while (next is not null);
     }
 
-    /// <summary>Retries or drops all matching parked work, and returns how much that was.</summary>
-    public async Task<long> ChangeAllAsync(string action, WorkFilter filter, CancellationToken cancel)
+    /// <summary>Retries all matching parked work, and returns how much that was.</summary>
+    public async Task<long> RetryAllAsync(WorkFilter filter, CancellationToken cancel)
     {
         var count = 0L;
         string? next = null;
         do
         {
-            var path = call.WithQuery($"entities/parked/{action}", [.. QueryOf(filter), ("from", next)]);
+            var path = call.WithQuery("entities/parked/retry", [.. QueryOf(filter), ("from", next)]);
             var changed = await call.Client.PostAsync<WorkChanged>(path, null, cancel);
             count += changed.Count;
             next = changed.Next;
@@ -74,7 +74,7 @@ internal sealed class EntityApi(AdminCall call)
 
     private static Task<T> RequireRouteAsync<T>(Task<T> request) => ValueClient.SendAsync(request, "this command");
 
-    private static IEnumerable<(string, string?)> QueryOf(WorkFilter filter)
+    public static IEnumerable<(string, string?)> QueryOf(WorkFilter filter)
     {
         (string Name, string? Value)[] all =
             [("class", filter.Class), ("method", filter.Method), ("cause", filter.Cause)];

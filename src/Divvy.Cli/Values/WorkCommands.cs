@@ -18,10 +18,11 @@ internal static class WorkCommands
         List(verb, WorkGroup.Retrying, "List the messages and effects that wait for a retry.", "Nothing is retried.");
 
     public static Command RetryAll(AdminVerb verb) =>
-        ChangeAll(verb, "retry", "Run all matching parked work once more.", "Retried");
-
-    public static Command DropAll(AdminVerb verb) =>
-        ChangeAll(verb, "drop", "Delete all matching parked work.", "Dropped");
+        ChangeAll(verb, "retry", "Run all matching parked work once more.", [], async (call, filter, cancel) =>
+        {
+            var count = await new EntityApi(call).RetryAllAsync(filter, cancel);
+            call.Say(new WorkChanged(count, null), $"Retried: {count}.");
+        });
 
     private static Command List(AdminVerb verb, string state, string description, string whyEmpty)
     {
@@ -48,11 +49,17 @@ internal static class WorkCommands
         });
     }
 
-    private static Command ChangeAll(AdminVerb verb, string action, string description, string done)
+    /// <summary>A command that shows the matching parked work, and changes it with <c>--yes</c>.</summary>
+    public static Command ChangeAll(
+        AdminVerb verb,
+        string action,
+        string description,
+        IEnumerable<Symbol> options,
+        Func<AdminCall, WorkFilter, CancellationToken, Task> change)
     {
         var filters = new FilterOptions();
         var yes = new Option<bool>("--yes") { Description = "Do it. Without this, it only shows what matches." };
-        return verb.InNamespace($"{action}-all", description, [.. filters.All, yes], async (call, cancel) =>
+        return verb.InNamespace($"{action}-all", description, [.. filters.All, .. options, yes], async (call, cancel) =>
         {
             var api = new EntityApi(call);
             var filter = filters.Read(call, WorkGroup.Parked);
@@ -67,8 +74,7 @@ internal static class WorkCommands
                 return;
             }
 
-            var count = await api.ChangeAllAsync(action, filter, cancel);
-            call.Say(new WorkChanged(count, null), $"{done}: {count}.");
+            await change(call, filter, cancel);
         });
     }
 

@@ -1,5 +1,6 @@
 using Divvy.Client.Storage;
 using Divvy.Rpc.Sharding;
+using Divvy.StorageFormats;
 
 namespace Divvy.Entities;
 
@@ -77,6 +78,9 @@ internal sealed class EntityShard : IShardWorker
             ? source.HasFoundTimer
             : throw new ShardStoreException(ShardStoreFailure.Unavailable, reply.Cause);
     }
+
+    public bool CallFailureHandler(ShardTransaction transaction, Address entity, Parked parked, long command) =>
+        new DroppedWork(Context, transaction, entity, parked).CallHandler(command);
 
     public void Tick()
     {

@@ -17,18 +17,23 @@ internal static class EntityVerbs
         });
 
     public static readonly Verb DropParked = new(
-        "Drop", AdminRules.DeleteValue, _ => new("The message is deleted, and never takes effect."),
-        DropParkedAsync);
+        "Drop", AdminRules.DropOne, scene => WithHandlers(scene, new("The message is deleted, and never runs again.")),
+        (admin, order, cancel) => new DropAdmin(admin, SkipsHandler(order))
+            .DropAsync(order.Namespace!, order["type"]!, order.Target, order["id"]!, cancel))
+    {
+        Form = (_, _) => [HandlerField],
+    };
 
     public static readonly Verb RetryAll = new(
         "Retry all", AdminRules.RetryWork,
-        scene => Preview(scene, "Each runs once more. What fails again stays parked."),
-        (admin, order, cancel) => ChangeAllAsync(admin, order, drops: false, cancel));
+        scene => Preview(scene, "Each runs once more. What fails again stays parked."), RetryAllAsync);
 
     public static readonly Verb DropAll = new(
         "Drop all", AdminRules.DropWork,
-        scene => Preview(scene, "They are deleted.") with { Warning = "They never take effect." },
-        (admin, order, cancel) => ChangeAllAsync(admin, order, drops: true, cancel));
+        scene => WithHandlers(scene, Preview(scene, "They are deleted, and never run again.")), DropAllAsync)
+    {
+        Form = (_, _) => [HandlerField],
+    };
 
     public static readonly Verb FireTimer = new(
         "Fire", AdminRules.FireTimer, _ => new("The timer fires now. A recurring one then continues from now."),
@@ -55,6 +60,8 @@ internal static class EntityVerbs
             .DeleteAsync(order.Namespace!, FillRecord.Key, FillRecord.NameOf(order.Target), cancel));
 
     private const int MaxNamedGroups = 8;
+
+    private static Field HandlerField => new("no-handler", "Run no failure handler", "false", ["true"]);
 
     /// <summary>An order for the parked work that matches a filter, and was parked no later than a time.</summary>
     public static Order ForAll(Verb verb, string? space, WorkFilter filter, DateTimeOffset? until) =>
@@ -87,37 +94,44 @@ internal static class EntityVerbs
         return new([.. lines, consequence, "What was parked after this count is left alone."]);
     }
 
-    private static async Task ChangeAllAsync(AdminServices admin, Order order, bool drops, CancellationToken cancel)
+    private static bool SkipsHandler(Order order) => order[HandlerField.Name] == "true";
+
+    private static Outlook WithHandlers(Scene scene, Outlook drop)
+    {
+        if (drop.Obstacle is not null)
+            return drop;
+        return SkipsHandler(scene.Order)
+            ? drop with { Warning = "No failure handler runs, so nothing is refunded or undone." }
+            : drop with { Lines = [.. drop.Lines, "Where the work has a failure handler, that handler runs once."] };
+    }
+
+    private static async Task RetryAllAsync(AdminServices admin, Order order, CancellationToken cancel)
     {
         string? next = null;
         do
         {
             var changed = await new EntityAdmin(admin)
-                .ChangeAsync(order.Namespace!, FilterOf(order), drops, next, cancel);
+                .ChangeAsync(order.Namespace!, FilterOf(order), drops: false, next, cancel);
             next = changed.Next;
         }
         while (next is not null);
     }
 
+    private static async Task DropAllAsync(AdminServices admin, Order order, CancellationToken cancel)
+    {
+        var drops = new DropAdmin(admin, SkipsHandler(order));
+        var total = new WorkDropped();
+        do
+        {
+            total = total.Add(await drops.DropAllAsync(order.Namespace!, FilterOf(order), total.Next, cancel));
+        }
+        while (total.Next is not null);
+
+        if (total.DescribeKept() is { } kept)
+            throw AdminException.Conflict($"{total.Count} dropped, but {kept.TrimEnd('.')}");
+    }
+
     private static Task ChangeTimerAsync(AdminServices admin, Order order, bool fires, CancellationToken cancel) =>
         new EntityAdmin(admin)
             .ChangeTimerAsync(order.Namespace!, order["type"]!, order.Target, order["id"]!, fires, cancel);
-
-    private static async Task DropParkedAsync(AdminServices admin, Order order, CancellationToken cancel)
-    {
-        var store = new ValueAdmin(admin);
-        Dictionary<string, byte[]> values = [];
-        string? next = null;
-        do
-        {
-            var page = await store.ListAsync(order.Namespace!, order.Target, next, ValueBatch.MaxValues, cancel);
-            foreach (var value in page.Values)
-                values[value.Name] = value.Bytes;
-            next = page.Next;
-        }
-        while (next is not null);
-
-        foreach (var name in EntityItem.DropOrder(order["type"]!, order["id"]!, values))
-            await store.DeleteAsync(order.Namespace!, order.Target, name, cancel);
-    }
 }

@@ -268,7 +268,7 @@ public sealed class WorkCommandTests(Postgres postgres) : IClassFixture<Postgres
         (await cluster.RunAsync("entities drop-all")).ShouldEndWith("Nothing was changed. To drop these, add --yes.");
         (await cluster.RunAsync("entities drop-all --yes --token operate", ExitCode.Denied)).ShouldContain("the role admin");
 
-        (await cluster.RunAsync("entities drop-all --cause System.FormatException --yes")).ShouldBe("Dropped: 20.");
+        (await cluster.RunAsync("entities drop-all --cause System.FormatException --yes")).ShouldBe("Dropped: 20. No failure handler will run.");
         (await cluster.RunAsync($"entities retry-all {Full} --yes")).ShouldBe($"Retried: {Letters}.");
 
         await SeeAsync(cluster, "entities status", "^Nothing is parked, waiting or overdue");

@@ -97,6 +97,23 @@ public sealed class EntitiesPageTests(Chromium chromium)
         }
     }
 
+    [BrowserFact]
+    public async Task Drop_RunsTheFailureHandler_UnlessTheOperatorSkipsIt()
+    {
+        await using var cluster = await StartAsync();
+        var gate = ClientOf(await AddInstanceAsync(cluster)).Get<Gate>("east");
+        await using var tab = await chromium.OpenAsync(cluster, "entity?class=Tower&key=north");
+
+        await gate.CallTowerAsync("ann");
+        await SeeAfterRefreshAsync(tab, "Tower/north parked");
+        await tab.DoAsync("Drop", "nothing is refunded or undone", ("Run no failure handler", "true"));
+        await gate.CallTowerAsync("bob");
+        await SeeAfterRefreshAsync(tab, "Tower/north parked.*bob");
+        await tab.DoAsync("Drop", "that handler runs once");
+
+        await Eventually.HoldsAsync(async () => (await gate.GuestsAsync()).ShouldBe("-bob"));
+    }
+
     private static EntityClient ClientOf(WebApplication instance) => instance.Services.GetRequiredService<EntityClient>();
 
     private static async Task CheckTextAsync(Tab tab, int maxLength)
@@ -145,6 +162,10 @@ public sealed class Gate : Entity<List<string>>
         Send<Gate>(Key).Enter(guest);
     }
 
+    public void CallTower(string guest) => Send<Tower>("north").OnFailure(TurnAway).Announce(guest);
+
+    public void TurnAway(FinalFailure failure, string guest) => State.Add($"-{guest}");
+
     public void Open() => State.Add("");
 
     public void WriteSign(string text) => State.Add(text);
@@ -155,4 +176,10 @@ public sealed class Gate : Entity<List<string>>
 
     [ReadOnly]
     public string Guests() => string.Concat(State);
+}
+
+/// <summary>No instance hosts it, so its messages are parked despite their handlers.</summary>
+public sealed class Tower : Entity<List<string>>
+{
+    public void Announce(string guest) => State.Add(guest);
 }

@@ -20,23 +20,26 @@ internal sealed class OperatorEntities(OpenShard shard)
     public ValueTask<(List<StateEntry> Shown, int Omitted)> ReadAsync(string key, CancellationToken cancel) =>
         shard.UseAsync(key, key, Read, cancel);
 
+    public static bool Matches(WorkFilter filter, StateKey key, ReadOnlyMemory<byte> bytes) =>
+        WorkItem.Of(key.Name, bytes.Span) is { } item && filter.Matches(item);
+
     /// <summary>Finds the next page of matching work, and retries or drops it if the order says so.</summary>
-    public async Task<StatePage> WorkAsync(OperatorWork order)
+    public async Task<(StatePage Page, OperatorResponse Counts)> WorkAsync(OperatorWork order)
     {
         var filter = new WorkFilter(order.State, order.Class, order.Method, order.Cause, order.UntilMs);
         if (order.Action != Action.List && filter.State != WorkGroup.Parked)
             throw new ArgumentException("only parked work can be retried or dropped");
         var page = await FindAsync(filter, order.From).ConfigureAwait(false);
-        if (order.Action == Action.List)
-            return page;
-        var changes = page.Entries.Select(entry => order.Action switch
+        var found = page.Entries.Select(entry => entry.Key);
+        var change = order.Action switch
         {
-            Action.Retry => ApplyAsync(entry.Key, WorkInput.Retry, new(WorkGroup.Parked)),
-            Action.Drop => ApplyAsync(entry.Key, WorkInput.Drop, filter),
+            Action.List => Task.FromResult(new OperatorResponse { Outcome = OperatorOutcome.Done }),
+            Action.Retry => RetryAsync(found),
+            Action.Drop => new OperatorDrops(shard, WorkInput.Discard).DropAsync(found, filter),
+            Action.DropWithHandler => new OperatorDrops(shard, WorkInput.Drop, order.Command).DropAsync(found, filter),
             _ => throw new ArgumentException("it does not know this action and needs an upgrade"),
-        });
-        var areChanged = await Task.WhenAll(changes).ConfigureAwait(false);
-        return page with { Entries = [.. page.Entries.Where((_, index) => areChanged[index])] };
+        };
+        return (page, await change.ConfigureAwait(false));
     }
 
     private static (List<StateEntry>, int) Read(OpenShard shard, string key)
@@ -64,9 +67,6 @@ internal sealed class OperatorEntities(OpenShard shard)
         return (shown, omitted);
     }
 
-    private static bool Matches(WorkFilter filter, StateKey key, ReadOnlyMemory<byte> bytes) =>
-        WorkItem.Of(key.Name, bytes.Span) is { } item && filter.Matches(item);
-
     private async Task<StatePage> FindAsync(WorkFilter filter, string from)
     {
         var start = shard.Time.GetTimestamp();
@@ -80,15 +80,20 @@ internal sealed class OperatorEntities(OpenShard shard)
         }
     }
 
-    private Task<bool> ApplyAsync(StateKey parked, WorkInput command, WorkFilter filter) => shard.TransactAsync(
+    private async Task<OperatorResponse> RetryAsync(IEnumerable<StateKey> parked)
+    {
+        var areRetried = await Task.WhenAll(parked.Select(RetryAsync)).ConfigureAwait(false);
+        return new() { Outcome = OperatorOutcome.Done, Changed = areRetried.Count(isRetried => isRetried) };
+    }
+
+    private Task<bool> RetryAsync(StateKey parked) => shard.TransactAsync(
         parked.Key,
         transaction =>
         {
             transaction.IsOfOperator = true;
             var work = new WorkValues(transaction, ValueNames.Parse(parked.Name)!.Value.Type, parked.Key);
-            // It may have been retried and parked again since it was found.
-            return transaction.Find(parked) is { } stored && Matches(filter, parked, stored.Memory)
-                && work.Apply(parked, command);
+            return transaction.Find(parked) is { } stored && Matches(new(WorkGroup.Parked), parked, stored.Memory)
+                && work.Apply(parked, WorkInput.Retry);
         },
         CancellationToken.None);
 }

@@ -43,6 +43,7 @@ internal sealed class OperatorValues(ShardHost host, RawValues values)
                 { Write: { } write } => await WriteAsync(admission, write.Values, false).ConfigureAwait(false),
                 { Check: { } check } => Check(check.Values),
                 { Work: { } work } => await WorkAsync(range, work).ConfigureAwait(false),
+                { Drop: { } drop } => await OperatorDrops.DropAsync(values.Require(range), drop).ConfigureAwait(false),
                 { Timer: { } timer } => await ChangeTimerAsync(range, timer).ConfigureAwait(false),
                 _ => Failed(OperatorOutcome.Rejected, "it does not know this operation and needs an upgrade"),
             };
@@ -134,12 +135,10 @@ internal sealed class OperatorValues(ShardHost host, RawValues values)
     /// <summary>It changes no state, so the responses that gateways have cached stay valid.</summary>
     private async Task<OperatorResponse> WorkAsync(HashRange range, OperatorWork order)
     {
-        var page = await new OperatorEntities(values.Require(range)).WorkAsync(order).ConfigureAwait(false);
-        var response = new OperatorResponse { Outcome = OperatorOutcome.Done, Next = CursorAfter(page, range) };
+        var (page, response) = await new OperatorEntities(values.Require(range)).WorkAsync(order).ConfigureAwait(false);
+        response.Next = CursorAfter(page, range);
         if (order.Action == OperatorWork.Types.Action.List)
             response.Values.AddRange(page.Entries.Select(MessageOf));
-        else
-            response.Changed = page.Entries.Count;
         return response;
     }
 

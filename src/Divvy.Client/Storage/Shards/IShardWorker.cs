@@ -1,4 +1,5 @@
 using Divvy.Rpc.Sharding;
+using Divvy.StorageFormats;
 
 namespace Divvy.Client.Storage;
 
@@ -27,6 +28,15 @@ internal interface IShardWorker
     /// <summary>Fires or cancels a timer for an operator. False: there is no such timer.</summary>
     /// <exception cref="ShardStoreException">The store has failed, or the shard has left.</exception>
     Task<bool> ChangeTimerAsync(OperatorTimer order);
+
+    /// <summary>Stores the call of the failure handler of parked work that an operator drops. Call it before the
+    /// transaction removes the work. False: the entity has ended the work already, so no handler runs.</summary>
+    /// <param name="transaction">Gets the call.</param>
+    /// <param name="entity">The entity that stores the work.</param>
+    /// <param name="parked">The work.</param>
+    /// <param name="command">See <see cref="Message.DropCommand"/>.</param>
+    /// <exception cref="ShardStoreException">The call is too large, or finds no room.</exception>
+    bool CallFailureHandler(ShardTransaction transaction, Address entity, Parked parked, long command);
 
     /// <summary>Called once a second.</summary>
     void Tick();

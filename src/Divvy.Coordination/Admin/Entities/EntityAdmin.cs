@@ -57,12 +57,19 @@ internal sealed class EntityAdmin(AdminServices services)
         }
     }
 
-    /// <summary>Retries or drops the matching parked work, for about two seconds.</summary>
+    /// <summary>Retries the matching parked work, or drops it with its handlers, for about two seconds.</summary>
     public async Task<WorkChanged> ChangeAsync(
         string space, WorkFilter filter, bool drops, string? from, CancellationToken cancellationToken)
     {
+        if (drops)
+        {
+            var dropped = await new DropAdmin(services, skipsHandler: false)
+                .DropAllAsync(space, filter, from, cancellationToken).ConfigureAwait(false);
+            return new(dropped.Count, dropped.Next);
+        }
+
         var count = 0L;
-        var order = OrderOf(drops ? WorkAction.Drop : WorkAction.Retry, filter with { State = WorkGroup.Parked });
+        var order = OrderOf(WorkAction.Retry, filter with { State = WorkGroup.Parked });
         var next = await WalkAsync(space, order, from, Count, cancellationToken).ConfigureAwait(false);
         return new(count, next);
 
@@ -120,7 +127,7 @@ internal sealed class EntityAdmin(AdminServices services)
         return progress;
     }
 
-    private static OperatorWork OrderOf(WorkAction action, WorkFilter filter) => new()
+    public static OperatorWork OrderOf(WorkAction action, WorkFilter filter) => new()
     {
         Action = action,
         State = filter.State,
@@ -136,7 +143,7 @@ internal sealed class EntityAdmin(AdminServices services)
     /// <param name="from">The cursor of an earlier call; null: the start.</param>
     /// <param name="take">Gets each response, and returns whether it wants more.</param>
     /// <param name="cancellationToken">Cancels it.</param>
-    private async Task<string?> WalkAsync(
+    public async Task<string?> WalkAsync(
         string space,
         OperatorWork order,
         string? from,

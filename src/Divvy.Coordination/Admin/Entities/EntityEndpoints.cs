@@ -3,6 +3,7 @@ using Divvy.Coordination.Monitoring;
 using Divvy.StorageFormats;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.Routing;
 using static Divvy.Coordination.Admin.RequestReader;
 
@@ -14,6 +15,7 @@ internal sealed class EntityEndpoints(AdminServices services)
 {
     private const string Tag = "entities";
     private const int DefaultLimit = 100;
+    private const string NoHandler = "no-handler";
 
     private static readonly string[] FilterParameters = ["class", "method", "cause", "until", "from"];
 
@@ -35,8 +37,15 @@ internal sealed class EntityEndpoints(AdminServices services)
             .Describe<WorkPage>(AdminRules.ListWork, Tag, "Lists parked work, or that of another state=.");
         group.MapPost("/entities/checkpoint", MoveCheckpointAsync).Describe<ValuesChanged>(
             AdminRules.MoveCheckpoint, Tag, "Moves a partition's checkpoint, with action=rewind, skip or replay.");
-        MapChange(group, "retry", AdminRules.RetryWork, "Runs the matching parked work once more");
-        MapChange(group, "drop", AdminRules.DropWork, "Deletes the matching parked work");
+        group.MapPost("/entities/parked/retry", RetryAllAsync).Describe<WorkChanged>(
+            AdminRules.RetryWork, Tag,
+            "Runs the matching parked work once more, up to the Unix time until= in ms. Continue with from=next.");
+        group.MapPost("/entities/parked/drop", DropAllAsync).Describe<WorkDropped>(
+            AdminRules.DropWork, Tag,
+            "Drops the matching parked work, up to the Unix time until= in ms, and runs its failure handlers unless"
+                + " no-handler=true. Continue with from=next.");
+        group.MapPost("/entities/parked/drop-one", DropAsync).Describe<WorkDropped>(
+            AdminRules.DropOne, Tag, "Drops one parked item, and runs its failure handler unless no-handler=true.");
         MapTimer(group, "fire", AdminRules.FireTimer, "Fires a timer now.");
         MapTimer(group, "cancel", AdminRules.CancelTimer, "Cancels a timer.");
     }
@@ -44,14 +53,26 @@ internal sealed class EntityEndpoints(AdminServices services)
     private static string Required(string? value, string name) =>
         value ?? throw AdminException.BadRequest($"the query needs {name}=");
 
-    /// <summary>A misspelled or empty filter would match everything.</summary>
-    private static void CheckParameters(HttpRequest request)
+    /// <summary>A misspelled filter would match everything.</summary>
+    private static void CheckParameters(HttpRequest request, string[] known)
     {
-        if (request.Query.Keys.Except(FilterParameters, StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } name)
-            throw AdminException.BadRequest($"'{name}' is not a parameter: use {string.Join(", ", FilterParameters)}");
+        if (request.Query.Keys.Except(known, StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } name)
+            throw AdminException.BadRequest($"'{name}' is not a parameter: use {string.Join(", ", known)}");
+    }
+
+    private static WorkFilter FilterOf(HttpRequest request, string? type, string? method, string? cause, string? until)
+    {
         if (request.Query.FirstOrDefault(one => one is { Key: not "from", Value: [""] }).Key is { } empty)
             throw AdminException.BadRequest($"{empty}= is empty: leave it out to match everything");
+        return new(WorkGroup.Parked, type ?? "", method ?? "", cause ?? "", Number(until, "until") ?? 0);
     }
+
+    private DropAdmin Drops(string? noHandler) => noHandler switch
+    {
+        null or "false" => new(services, skipsHandler: false),
+        "true" => new(services, skipsHandler: true),
+        _ => throw AdminException.BadRequest($"{NoHandler} '{noHandler}' is not true or false"),
+    };
 
     private MonitoringReader Monitor(string space) => services.History.Monitor(services.Find(space));
 
@@ -81,19 +102,37 @@ internal sealed class EntityEndpoints(AdminServices services)
         return Results.Json(new ValuesChanged(1), ValueJson.Default.ValuesChanged);
     }
 
-    private void MapChange(RouteGroupBuilder group, string action, AccessRule rule, string summary) => group
-        .MapPost($"/entities/parked/{action}", async (
-            string ns, string? @class, string? method, string? cause, string? until, string? from, HttpContext http) =>
-        {
-            CheckParameters(http.Request);
-            var untilMs = Number(until, "until") ?? 0;
-            var filter = new WorkFilter(WorkGroup.Parked, @class ?? "", method ?? "", cause ?? "", untilMs);
-            var changed = await entities.ChangeAsync(ns, filter, rule == AdminRules.DropWork, from, http.RequestAborted)
-                .ConfigureAwait(false);
-            return Results.Json(changed, EntityJson.Default.WorkChanged);
-        })
-        .Describe<WorkChanged>(
-            rule, Tag, $"{summary}, up to the Unix time until= in ms. Continue with from=next.");
+    private async Task<IResult> RetryAllAsync(
+        string ns, string? @class, string? method, string? cause, string? until, string? from, HttpContext http)
+    {
+        CheckParameters(http.Request, FilterParameters);
+        var filter = FilterOf(http.Request, @class, method, cause, until);
+        var changed = await entities.ChangeAsync(ns, filter, drops: false, from, http.RequestAborted)
+            .ConfigureAwait(false);
+        return Results.Json(changed, EntityJson.Default.WorkChanged);
+    }
+
+    private async Task<IResult> DropAllAsync(
+        string ns, string? @class, string? method, string? cause, string? until, string? from,
+        [FromQuery(Name = NoHandler)] string? noHandler, HttpContext http)
+    {
+        CheckParameters(http.Request, [.. FilterParameters, NoHandler]);
+        var drops = Drops(noHandler);
+        var filter = FilterOf(http.Request, @class, method, cause, until);
+        var dropped = await drops.DropAllAsync(ns, filter, from, http.RequestAborted).ConfigureAwait(false);
+        return Results.Json(dropped, EntityJson.Default.WorkDropped);
+    }
+
+    private async Task<IResult> DropAsync(
+        string ns, string? @class, string? key, string? id, [FromQuery(Name = NoHandler)] string? noHandler,
+        HttpContext http)
+    {
+        CheckParameters(http.Request, ["class", "key", "id", NoHandler]);
+        var dropped = await Drops(noHandler)
+            .DropAsync(ns, Required(@class, "class"), Required(key, "key"), Required(id, "id"), http.RequestAborted)
+            .ConfigureAwait(false);
+        return Results.Json(dropped, EntityJson.Default.WorkDropped);
+    }
 
     private void MapTimer(RouteGroupBuilder group, string action, AccessRule rule, string summary) => group
         .MapPost($"/entities/timer/{action}", async (

@@ -13,4 +13,5 @@ namespace Divvy.Coordination.Admin;
 [JsonSerializable(typeof(List<QuarantineView>))]
 [JsonSerializable(typeof(WorkPage))]
 [JsonSerializable(typeof(WorkChanged))]
+[JsonSerializable(typeof(WorkDropped))]
 internal sealed partial class EntityJson : JsonSerializerContext;

@@ -41,7 +41,7 @@ public sealed class TestCluster : IAsyncDisposable
 
     internal TestEffects Effects { get; } = new();
 
-    /// <summary>Starts instances of an application, and waits until they serve all shards.</summary>
+    /// <summary>Starts instances of an application one after another, and waits until they serve all shards.</summary>
     /// <typeparam name="TProgram">A type in the application's assembly, usually <c>Program</c>.</typeparam>
     /// <param name="instances">The number of instances, at least one.</param>
     /// <param name="configure">Sets the clock, the number of shards or test services.</param>
@@ -234,9 +234,10 @@ public sealed class TestCluster : IAsyncDisposable
         List<TestInstance> added =
             [.. Enumerable.Range(created.Count + 1, count).Select(n => new TestInstance(this, $"instance-{n}"))];
         created.AddRange(added);
-        // The factory blocks while the application starts, and the application needs the thread pool for that.
-        await Task.WhenAll(added.Select(instance => Task.Factory.StartNew(
-            () => launch(instance), default, TaskCreationOptions.LongRunning, TaskScheduler.Default)))
+        // The factory blocks while the application starts, and the application needs the thread pool for that. They
+        // start one after another, because a program may create its tables first, which two cannot do at once.
+        await Task.Factory.StartNew(
+            () => added.ForEach(launch), default, TaskCreationOptions.LongRunning, TaskScheduler.Default)
             .ConfigureAwait(false);
         List<ShardHost> hosts = [.. added.SelectMany(instance => instance.Hosts)];
         await Server.WaitForSessionsAsync(hosts).ConfigureAwait(false);

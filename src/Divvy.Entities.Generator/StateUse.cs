@@ -38,9 +38,18 @@ internal sealed class StateUse(SemanticModel model, CancellationToken cancellati
             ?.Syntax.GetLocation();
     }
 
-    private static bool IsOfEntity(ISymbol member) => EntityClass.Is(member.ContainingType, "Divvy.Entities", "Entity");
+    /// <summary>Null: its code is not part of this compilation.</summary>
+    public IOperation? BodyOf(IMethodSymbol method)
+    {
+        var syntax = (method.PartialImplementationPart ?? method).DeclaringSyntaxReferences.FirstOrDefault();
+        if (syntax is null || !model.Compilation.ContainsSyntaxTree(syntax.SyntaxTree))
+            return null;
+        var own = syntax.SyntaxTree == model.SyntaxTree ? model : model.Compilation.GetSemanticModel(syntax.SyntaxTree);
+        return own.GetOperation(syntax.GetSyntax(cancellationToken), cancellationToken);
+    }
 
-    private static bool IsChange(IOperation operation) => operation switch
+    /// <summary>Whether an operation itself changes the state, or adds to what the turn stores.</summary>
+    public static bool IsChange(IOperation operation) => operation switch
     {
         IAssignmentOperation assignment => IsInState(assignment.Target),
         IIncrementOrDecrementOperation step => IsInState(step.Target),
@@ -50,9 +59,15 @@ internal sealed class StateUse(SemanticModel model, CancellationToken cancellati
         _ => false,
     };
 
+    /// <summary>Whether an expression is <c>State</c> itself.</summary>
+    public static bool IsState(IOperation? operation) =>
+        operation is IPropertyReferenceOperation { Property: { Name: "State" } state } && IsOfEntity(state);
+
+    private static bool IsOfEntity(ISymbol member) => EntityClass.Is(member.ContainingType, "Divvy.Entities", "Entity");
+
     private static bool IsInState(IOperation? operation) => operation switch
     {
-        IPropertyReferenceOperation { Property: { Name: "State" } state } when IsOfEntity(state) => true,
+        _ when IsState(operation) => true,
         IMemberReferenceOperation member => IsInState(member.Instance),
         IArrayElementReferenceOperation element => IsInState(element.ArrayReference),
         _ => false,
@@ -75,14 +90,5 @@ internal sealed class StateUse(SemanticModel model, CancellationToken cancellati
         }
 
         return path != self && HarmlessCode.IsSimple(path.Type) && !HarmlessCode.IsWritten(path);
-    }
-
-    private IOperation? BodyOf(IMethodSymbol method)
-    {
-        var syntax = (method.PartialImplementationPart ?? method).DeclaringSyntaxReferences.FirstOrDefault();
-        if (syntax is null || !model.Compilation.ContainsSyntaxTree(syntax.SyntaxTree))
-            return null;
-        var own = syntax.SyntaxTree == model.SyntaxTree ? model : model.Compilation.GetSemanticModel(syntax.SyntaxTree);
-        return own.GetOperation(syntax.GetSyntax(cancellationToken), cancellationToken);
     }
 }

@@ -344,10 +344,10 @@ public sealed class GeneratorTests
         return isValid ? [.. result.GetDiagnostics().Where(one => one.Severity >= DiagnosticSeverity.Warning)] : reported;
     }
 
-    private static T Load<T>(string name) =>
+    internal static T Load<T>(string name) =>
         (T)Assembly.LoadFrom(Path.Combine(AppContext.BaseDirectory, "Divvy.Entities.Generator.dll")).CreateInstance($"Divvy.Entities.Generator.{name}")!;
 
-    private static Compilation Generate(string source, out ImmutableArray<Diagnostic> reported)
+    internal static Compilation Generate(string source, out ImmutableArray<Diagnostic> reported)
     {
         var generator = Load<IIncrementalGenerator>("EntityGenerator");
         var compilation = CSharpCompilation.Create(

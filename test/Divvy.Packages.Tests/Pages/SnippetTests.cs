@@ -71,7 +71,7 @@ public sealed class SnippetTests
             var id = section[..section.IndexOf('\n')];
             var code = Page.Blocks(DiagnosticsPage, "csharp").Single(section.Contains);
             var (whole, reported) = Generate([("example", code)], hasSdk: true, trimmed);
-            var analyzed = await whole.WithAnalyzers([new HandlerAnalyzer(), new UnawaitedCallAnalyzer(), new AsyncVoidAnalyzer()]).GetAnalyzerDiagnosticsAsync();
+            var analyzed = await whole.WithAnalyzers([new HandlerAnalyzer(), new UnawaitedCallAnalyzer(), new AsyncVoidAnalyzer(), new ParallelChangeAnalyzer()]).GetAnalyzerDiagnosticsAsync();
 
             var diagnostic = reported.Concat(analyzed).DistinctBy(found => found.Id).ShouldHaveSingleItem(id);
             diagnostic.Id.ShouldBe(id);

@@ -22,7 +22,15 @@ public sealed class PlantedMistakeTests(ITestOutputHelper output)
     [InlineData(Mistake.EndpointWithoutKey)]
     [InlineData(Mistake.TimeInCall)]
     [InlineData(Mistake.ProviderInHandler)]
-    public async Task Mistake_IsFound_WithItsPlace_AndReplays(Mistake mistake)
+    [InlineData(Mistake.WebhookCountsTwice, "crash-after Membership.Confirm#1")]
+    [InlineData(Mistake.WebhookSeenBeforeCommit, "crash-before Membership.Confirm#1")]
+    [InlineData(Mistake.WebhookAcknowledgedEarly, "crash-before Membership.Confirm#1")]
+    [InlineData(Mistake.ResultOverwritesWebhook, "early Bank.Debit:callback#1")]
+    [InlineData(Mistake.StatusIgnored, "unavailable Bank.Debit:http#1")]
+    [InlineData(Mistake.RetryWithNewKey, "lost-response Bank.Debit:http#1")]
+    [InlineData(Mistake.SecondWriteSkipped, "crash-before Invoicing.Write:write#2")]
+    [InlineData(Mistake.UndoInCatch, "crash-before Invoicing.WriteOrUndo:write#2")]
+    public async Task Mistake_IsFound_WithItsPlace_AndReplays(Mistake mistake, string? fault = null)
     {
         var scenario = Scenarios.For(mistake);
 
@@ -31,6 +39,7 @@ public sealed class PlantedMistakeTests(ITestOutputHelper output)
         var again = await Should.ThrowAsync<ExplorationException>(FaultExplorer.RunAsync(scenario, new() { Replay = found.Replay }));
 
         again.Replay.ShouldBe(found.Replay);
+        fault?.ShouldBe(found.Replay);
         found.Replay.Split(';').Length.ShouldBe(mistake == Mistake.RefundWithoutId ? 2 : 1);
         var places = Regex.Matches(found.Message, @"(\w+\.cs):line (\d+)");
         places.SelectMany(LinesFrom).ShouldContain(line => line.EndsWith($"// {mistake}"));
@@ -50,6 +59,29 @@ public sealed class PlantedMistakeTests(ITestOutputHelper output)
         output.WriteLine($"{result}");
         result.Runs.Count(line => line.Contains(';')).ShouldBe(combinations);
         result.Runs.ShouldContain(books ? "move Providers.Mail#1" : "crash-after Wallet.Add@bob#1");
+    }
+
+    [Theory]
+    [InlineData("direct")]
+    [InlineData("inbox")]
+    [InlineData("strict")]
+    public async Task CorrectVersion_WithAWebhook_Passes(string endpoint)
+    {
+        var result = await FaultExplorer.RunAsync(
+            run => Scenarios.JoinAsync(run, Mistake.None, endpoint), new() { Combinations = RunLength.Pick(10, 300), Seed = 1 });
+
+        output.WriteLine($"{result}");
+        string[] expected = ["early Bank.Debit:callback#1", "repeat webhook#1", "error Bank.Debit:http#1", "crash-after Bank.Debit:http#1"];
+        expected.ShouldBeSubsetOf(result.Runs);
+    }
+
+    [Fact]
+    public async Task CorrectVersion_WithTwoWrites_Passes()
+    {
+        var result = await FaultExplorer.RunAsync(run => Scenarios.BillAsync(run, Mistake.None));
+
+        result.Runs.ShouldContain("error Invoicing.Write:write#2");
+        result.MissedFaults.ShouldBe(0);
     }
 
     [Fact]

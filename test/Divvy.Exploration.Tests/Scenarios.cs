@@ -8,8 +8,13 @@ namespace Divvy.Exploration.Tests;
 /// <summary>The tests that the theater's developers would write. They do not know which mistake is planted.</summary>
 internal static class Scenarios
 {
-    public static Func<ScenarioRun, Task> For(Mistake mistake) =>
-        mistake >= Mistake.EndpointWithoutKey ? run => GiveAsync(run, mistake) : run => BookAsync(run, mistake);
+    public static Func<ScenarioRun, Task> For(Mistake mistake) => mistake switch
+    {
+        >= Mistake.SecondWriteSkipped => run => BillAsync(run, mistake),
+        >= Mistake.WebhookCountsTwice => run => JoinAsync(run, mistake),
+        >= Mistake.EndpointWithoutKey => run => GiveAsync(run, mistake),
+        _ => run => BookAsync(run, mistake),
+    };
 
     public static async Task BookAsync(ScenarioRun run, Mistake mistake)
     {
@@ -34,11 +39,33 @@ internal static class Scenarios
         (outside.Charged, ann, bob).ShouldBe((100, 70, 30));
     }
 
-    public static async Task<Outside> StartTheaterAsync(this ScenarioRun run, Mistake mistake = Mistake.None)
+    public static async Task JoinAsync(ScenarioRun run, Mistake mistake, string webhookEndpoint = "direct")
     {
-        var outside = new Outside(mistake);
-        await run.StartAsync<Booking>(options =>
-            options.ConfigureWebHost = web => web.ConfigureServices(services => services.AddSingleton(outside)));
+        var outside = await run.StartTheaterAsync(mistake, webhookEndpoint);
+        await run.Entities.Get<Membership>("ann").JoinAsync();
+        await run.SettleAsync();
+
+        var membership = await run.Entities.Get<Membership>("ann").ShowAsync();
+        (membership.Status, membership.Months, outside.Charged).ShouldBe(("active", 1, 100));
+    }
+
+    public static async Task BillAsync(ScenarioRun run, Mistake mistake)
+    {
+        var outside = await run.StartTheaterAsync(mistake);
+        await run.Entities.Get<Membership>("ann").BillAsync();
+        await run.SettleAsync();
+
+        outside.Rows.Keys.Select(row => row.Table).ShouldBe(["invoice", "line"], ignoreOrder: true);
+    }
+
+    public static async Task<Outside> StartTheaterAsync(this ScenarioRun run, Mistake mistake = Mistake.None, string webhookEndpoint = "direct")
+    {
+        var outside = new Outside(mistake) { BeforeWrite = () => run.FaultPoint("write") };
+        await run.StartAsync<Booking>(options => options.ConfigureWebHost = web => web.ConfigureServices(services => services
+            .AddSingleton(outside)
+            .AddHttpClient<Bank>()
+            .ConfigurePrimaryHttpMessageHandler(() => new FakeBank(run, outside, webhookEndpoint))
+            .AddHttpMessageHandler(run.CreateFaultHandler)));
         return outside;
     }
 

@@ -12,7 +12,9 @@ public sealed class Booking(Outside outside, ConcurrentDictionary<string, string
         State = new() { Address = address, Seats = seats, Status = "placed" };
         FindAddresses()?[Key] = address;
         Send<Show>("hamlet").Take(seats);
-        Run<Providers>().Charge(seats * 100).Then(Paid, Failed);
+        var charge = Run<Providers>().Charge(seats * 100).Then(Paid);
+        if (!outside.Has(Mistake.NoFailureHandler)) // NoFailureHandler
+            charge.OnFailure(Failed);
     }
 
     public void Paid()

@@ -2,12 +2,18 @@ using System.Collections.Concurrent;
 
 namespace Divvy.Exploration.Theater;
 
-/// <summary>The payment provider and the mail server, which outlive every crash and recognize repeated keys.</summary>
+/// <summary>The payment provider, the mail server and a database, which outlive every crash and recognize repeated
+/// keys.</summary>
 public sealed class Outside(Mistake mistake)
 {
     public ConcurrentDictionary<Guid, int> Payments { get; } = [];
 
     public ConcurrentDictionary<Guid, string> Mails { get; } = [];
+
+    public ConcurrentDictionary<(string Table, Guid Key), bool> Rows { get; } = [];
+
+    /// <summary>Runs before each write to the database, as an interceptor does.</summary>
+    public Action BeforeWrite { get; set; } = () => { };
 
     /// <summary>What the handler of a booking awaits before it responds.</summary>
     public Func<Task> AfterBooking { get; set; } = () => Task.CompletedTask;
@@ -21,4 +27,17 @@ public sealed class Outside(Mistake mistake)
     public void Refund(Guid key, Guid charge) => Payments.TryAdd(key, -Payments.GetValueOrDefault(charge));
 
     public void Mail(Guid key, string address) => Mails.TryAdd(key, address);
+
+    /// <summary>False: the row exists.</summary>
+    public bool Insert(string table, Guid key)
+    {
+        BeforeWrite();
+        return Rows.TryAdd((table, key), true);
+    }
+
+    public void Delete(string table, Guid key)
+    {
+        BeforeWrite();
+        Rows.TryRemove((table, key), out _);
+    }
 }

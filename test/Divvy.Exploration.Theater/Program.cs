@@ -9,6 +9,8 @@ using Divvy.Node;
 var builder = WebApplication.CreateBuilder(args);
 builder.AddShardNode("theater");
 builder.Services.AddEntity<Booking>().AddEntity<Show>().AddEntity<Wallet>().AddEffect<Providers>();
+builder.Services.AddEntity<Membership>().AddEntity<Inbox>().AddEffect<Bank>().AddEffect<Invoicing>();
+builder.Services.AddHttpClient<Bank>();
 builder.Services.AddSingleton(_ => new ConcurrentDictionary<string, string>());
 
 var app = builder.Build();
@@ -29,6 +31,25 @@ var topUp = app.MapPost("/wallets/{id}", (string id, int cents, EntityClient ent
 });
 if (!outside.Has(Mistake.EndpointWithoutKey))
     topUp.WithIdempotencyKey(); // EndpointWithoutKey
+
+app.MapPost("/webhooks/direct/{member}/{debit}", async (string member, Guid debit, EntityClient entities) =>
+{
+    if (outside.Has(Mistake.WebhookSeenBeforeCommit) && !outside.Insert("seen", debit)) // WebhookSeenBeforeCommit
+        return;
+    var confirmed = entities.Get<Membership>(member).ConfirmAsync(debit);
+    if (!outside.Has(Mistake.WebhookAcknowledgedEarly)) // WebhookAcknowledgedEarly
+        await confirmed;
+});
+app.MapPost("/webhooks/inbox/{member}/{debit}", (string member, Guid debit, EntityClient entities) =>
+    entities.Get<Inbox>("bank").AcceptAsync(member, debit));
+app.MapPost("/webhooks/strict/{member}/{debit}", async (string member, Guid debit, EntityClient entities) =>
+{
+    var membership = entities.Get<Membership>(member);
+    if ((await membership.ShowAsync()).Status == "new")
+        return Results.NotFound();
+    await membership.ConfirmAsync(debit);
+    return Results.Ok();
+});
 
 app.MapPost("/visits/{id}", (string id, ShardStore store) => store.UpdateAsync<int>(id, count => count + 1))
     .RequireShard("id").WithIdempotencyKey();

@@ -13,6 +13,14 @@ public sealed class ExplorationOptions
     /// </summary>
     public string? Replay { get; set; }
 
+    /// <summary>Whether an effect without a failure handler also fails for good. It is then parked, and the scenario's
+    /// invariant must hold without an operator, which finds a missing compensation. Default: false.</summary>
+    public bool FailUnhandledEffects { get; set; }
+
+    /// <summary>The effects that you leave to an operator on purpose, such as a refund, as <c>Class.Method</c> or
+    /// <c>Class</c>. <see cref="FailUnhandledEffects"/> does not apply to them.</summary>
+    public ICollection<string> ParkableEffects { get; } = [];
+
     /// <summary>The static fields of the application that a crash may lose, such as caches, as <c>Class.Field</c> or
     /// <c>Class</c>. A change of any other static field fails the test.</summary>
     public ICollection<string> IgnoredStatics { get; } = [];

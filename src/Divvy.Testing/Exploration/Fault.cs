@@ -23,6 +23,9 @@ internal sealed partial record Fault(FaultKind Kind, string Step)
         FaultKind.Outage => $"an outage that fails {Step} for good",
         FaultKind.LostResponse => $"a lost response to {Step}",
         FaultKind.Repeat => $"two copies of {Step} at once",
+        FaultKind.Early => $"{Step} arriving before the result of its effect",
+        FaultKind.Error => $"an error at {Step}",
+        FaultKind.Unavailable => $"the status 503 for {Step}",
         _ => $"a late copy of {Step}",
     };
 

@@ -4,8 +4,8 @@ namespace Divvy.Testing;
 public static class FaultExplorer
 {
     /// <summary>Runs a scenario without faults. Then runs it with a crash before and after each commit and each effect,
-    /// a move at each of them, a timeout of each effect, and a lost response and repeats of each keyed request.
-    /// </summary>
+    /// a move at each of them, a timeout of each effect, and a lost response and repeats of each keyed request and
+    /// webhook. Callbacks and the points inside effects that the scenario has named get faults too.</summary>
     /// <param name="scenario">Creates its fakes, starts the application, uses it, awaits
     /// <see cref="ScenarioRun.SettleAsync"/>, and throws unless its invariant holds.</param>
     /// <param name="options">Combines several faults, or replays a failure.</param>

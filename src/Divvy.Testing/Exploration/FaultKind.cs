@@ -21,7 +21,7 @@ internal enum FaultKind
     /// <summary>An attempt does not reach its provider, and the effect gets no further one.</summary>
     Outage,
 
-    /// <summary>The client does not get its response, and sends the request again.</summary>
+    /// <summary>A request is handled, but its sender does not get the response.</summary>
     LostResponse,
 
     /// <summary>Two copies of a request arrive at the same time.</summary>
@@ -29,4 +29,13 @@ internal enum FaultKind
 
     /// <summary>A copy of a request arrives when the scenario next settles.</summary>
     LateRepeat,
+
+    /// <summary>A callback arrives before the effect that has caused it returns its result.</summary>
+    Early,
+
+    /// <summary>A point inside an effect throws, or a request of an effect finds no connection.</summary>
+    Error,
+
+    /// <summary>A request of an effect does not reach its provider, and gets the status 503.</summary>
+    Unavailable,
 }

@@ -62,7 +62,7 @@ internal sealed partial class FaultPlanner
 
     private static bool RunsAgain(Step step, FaultKind kind) => kind switch
     {
-        FaultKind.CrashBefore or FaultKind.Timeout => true,
+        FaultKind.CrashBefore or FaultKind.Timeout or FaultKind.Error or FaultKind.Unavailable => true,
         FaultKind.CrashAfter or FaultKind.Move => step.Faults.Contains(FaultKind.Timeout),
         _ => false,
     };

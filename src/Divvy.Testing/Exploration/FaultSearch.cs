@@ -30,7 +30,7 @@ internal sealed class FaultSearch(Func<ScenarioRun, Task> scenario, ExplorationO
     {
         var headline = "The scenario fails when it runs again without a fault. Create its fakes inside the scenario.";
         var second = await RunWithoutFaultsAsync(headline).ConfigureAwait(false);
-        var planner = new FaultPlanner(first.Steps, second.Steps);
+        var planner = new FaultPlanner(StepsToPlan(first), StepsToPlan(second));
         if (planner.Singles.Count == 0 || first.Steps.Count > MaxSteps)
         {
             var cause = $"It needs 1 to {MaxSteps} commits, effects and keyed requests that happen in every run. Its"
@@ -41,12 +41,15 @@ internal sealed class FaultSearch(Func<ScenarioRun, Task> scenario, ExplorationO
         foreach (var fault in planner.Singles)
         {
             var run = await CheckAsync([fault]).ConfigureAwait(false);
-            planner.Learn(fault, run.Steps);
+            planner.Learn(fault, StepsToPlan(run));
         }
 
         foreach (var plan in planner.Combine(options.Seed).Take(options.Combinations))
             await CheckAsync(plan).ConfigureAwait(false);
     }
+
+    /// <summary>Only planning depends on the options, so the line of a replay works without them.</summary>
+    private List<Step> StepsToPlan(RunLog run) => [.. run.Steps.Select(step => ParkingPolicy.Limit(step, options))];
 
     private async Task ReplayAsync(List<Fault> plan)
     {

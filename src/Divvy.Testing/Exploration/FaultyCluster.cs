@@ -50,8 +50,14 @@ internal sealed class FaultyCluster(RunLog log, RequestPriority priority, IColle
     /// <summary>The assemblies with the entry point, the entities and the effects.</summary>
     public IReadOnlySet<Assembly> Application { get; private set; } = new HashSet<Assembly>();
 
-    /// <summary>Sends the copies of requests that arrive when the scenario next settles.</summary>
+    /// <summary>Sends the callbacks and the copies of requests that arrive when the scenario next settles.</summary>
     public ConcurrentQueue<Func<Task>> LateRequests { get; } = [];
+
+    /// <summary>Completes when the latest webhook has got its response, or has lost its connection.</summary>
+    public Task LatestWebhook { get; set; } = Task.CompletedTask;
+
+    /// <summary>The attempt of an effect that the current code runs in.</summary>
+    public AsyncLocal<FaultyAttempt?> Attempt { get; } = new();
 
     public TestInstance Front => Cluster.Instances[^1];
 

@@ -7,14 +7,16 @@ using Microsoft.AspNetCore.Mvc.Controllers;
 
 namespace Divvy.Testing;
 
-/// <summary>Adds the responses to keyed requests to the timeline, with the place of their handlers.</summary>
+/// <summary>Adds the responses to keyed requests and webhooks to the timeline, with the place of their handlers.
+/// </summary>
 internal sealed class HandlerTracer(RunLog log, TestInstance instance) : IStartupFilter
 {
     public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app => next(app.Use(TraceAsync));
 
     private Task TraceAsync(HttpContext context, RequestDelegate next)
     {
-        if (context.Request.Headers.ContainsKey(FaultyClientHandler.KeyHeader))
+        var headers = context.Request.Headers;
+        if (headers.ContainsKey(KeyedRequestHandler.KeyHeader) || headers.ContainsKey(WebhookHandler.MarkHeader))
             context.Response.OnStarting(() => NoteResponseAsync(context));
         return next(context);
     }

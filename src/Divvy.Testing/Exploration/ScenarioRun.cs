@@ -33,14 +33,47 @@ public sealed class ScenarioRun
 
     /// <summary>Creates a client that keeps cookies and follows redirects. A request with the header
     /// <c>Idempotency-Key</c> gets faults, and is retried as a careful client would. Any other is sent once.</summary>
-    public HttpClient CreateClient() => TestCluster.CreateClient(new FaultyClientHandler(cluster));
+    public HttpClient CreateClient() => TestCluster.CreateClient(new KeyedRequestHandler(cluster));
+
+    /// <summary>Queues a callback of another system, such as a webhook. It runs when the scenario next settles. If a
+    /// fake queues it during an effect, then in one run it arrives before that effect's result.</summary>
+    /// <param name="callback">Runs once, and fails the run if it throws. Its client acts as a sender of webhooks: it
+    /// repeats each request after a crash, a lost response or any status but 2xx, and sometimes without a cause.
+    /// </param>
+    public void QueueCallback(Func<HttpClient, Task> callback)
+    {
+        ArgumentNullException.ThrowIfNull(callback);
+        if (cluster.Attempt.Value?.TryQueueEarly(SendAsync) != true)
+            cluster.LateRequests.Enqueue(SendAsync);
+
+        async Task SendAsync()
+        {
+            using var client = TestCluster.CreateClient(new WebhookHandler(cluster));
+            await callback(client).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Creates a handler for <c>AddHttpMessageHandler</c>. Each request that an effect sends through it gets a
+    /// connection error, the status 503, a lost response and a crash after it, each in a run of its own. Other
+    /// requests pass unchanged.</summary>
+    public DelegatingHandler CreateFaultHandler() => new FaultHandler(cluster);
+
+    /// <summary>Marks a point inside an effect that gets an error in one run, and a crash in another. Call it from a
+    /// fake or an interceptor, for example before each database write. Outside of an effect it does nothing.</summary>
+    /// <param name="name">Names the step in reports, such as <c>save</c>.</param>
+    /// <exception cref="IOException">The point has got a fault, or its instance has crashed.</exception>
+    public void FaultPoint(string name)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(name);
+        cluster.Attempt.Value?.ReachPoint(name);
+    }
 
     /// <inheritdoc cref="TestCluster.ReplaceEffect"/>
     public void ReplaceEffect<TEffect>(string method, Delegate? replacement)
         where TEffect : Effect => cluster.Cluster.ReplaceEffect<TEffect>(method, replacement);
 
-    /// <summary>Waits until all shards are served, and all messages, effects and due timers are done. The clock skips
-    /// up to a minute for their retries. Call it before you check an invariant.</summary>
+    /// <summary>Waits until all shards are served, and all messages, effects, due timers and callbacks are done. The
+    /// clock skips up to a minute for their retries. Call it before you check an invariant.</summary>
     public Task SettleAsync() => cluster.SettleAsync();
 
     /// <summary>Settles, moves the clock of all instances forward in one step, and settles again.</summary>

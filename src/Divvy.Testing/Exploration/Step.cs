@@ -2,8 +2,8 @@ using System.Reflection;
 
 namespace Divvy.Testing;
 
-/// <summary>A commit, an attempt of an effect, or a keyed request. Steps are counted by name, so that they keep their
-/// identifiers when concurrent ones happen in another order.</summary>
+/// <summary>A commit, an attempt of an effect or a part of it, a keyed request or a webhook. Steps are counted by name,
+/// so that they keep their identifiers when concurrent ones happen in another order.</summary>
 /// <param name="Name">Such as <c>Order.Pay</c>.</param>
 /// <param name="Key">The key that it concerns; empty: it has none that the application has chosen.</param>
 /// <param name="Faults">What can go wrong at it.</param>
@@ -14,6 +14,10 @@ internal sealed record Step(string Name, string Key, IReadOnlyList<FaultKind> Fa
 
     /// <summary>Its method has failed, so its commit stores only that.</summary>
     public bool HasFailed { get; init; }
+
+    /// <summary>It is an attempt of an effect that has no failure handler, and so is parked if it fails for good.
+    /// </summary>
+    public bool IsUnhandled { get; init; }
 
     /// <summary>Its place among the steps with its name, from 1.</summary>
     public int Number { get; init; }

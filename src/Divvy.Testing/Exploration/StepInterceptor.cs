@@ -10,6 +10,11 @@ namespace Divvy.Testing;
 internal sealed class StepInterceptor(FaultyCluster cluster, TestInstance instance)
     : ICommitInterceptor, IStepInterceptor
 {
+    /// <summary>A handler that responds to a webhook without awaiting its commit gets this long to do so before a
+    /// crash. Otherwise the crash would usually cut off that response, and the sender's retry would hide the mistake.
+    /// </summary>
+    private static readonly TimeSpan responseGrace = TimeSpan.FromMilliseconds(250);
+
     private readonly ConcurrentDictionary<ChangeSet, Step> turns = [];
     private int committing;
 
@@ -33,6 +38,8 @@ internal sealed class StepInterceptor(FaultyCluster cluster, TestInstance instan
             await cluster.TryMoveAsync(instance, claim.Namespace, batch.Changes[0].Key.Key, move).ConfigureAwait(false);
         if (FaultOf(FaultKind.CrashBefore) is { } before)
         {
+            await cluster.LatestWebhook.WaitAsync(responseGrace, CancellationToken.None)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             Report("is about to commit");
             Crash(before);
         }
@@ -66,15 +73,16 @@ internal sealed class StepInterceptor(FaultyCluster cluster, TestInstance instan
             return await invoke().ConfigureAwait(false);
         var (step, fault) = Log.Reach(Steps.OfEffect(effectClass, method.DeclaredName, run));
         if (fault?.Kind == FaultKind.Outage)
-            return TimeOut(fault);
+            return TimeOut(run, step, fault);
         if (fault?.Kind == FaultKind.CrashBefore)
             Crash(fault);
         await HaltIfDownAsync(default).ConfigureAwait(false);
 
         Log.Add($"{step} runs as the effect {run.Id}", step.Method);
-        var reply = await invoke().ConfigureAwait(false);
+        var attempt = new FaultyAttempt(cluster, instance, step, Crash);
+        var reply = await attempt.RunAsync(invoke).ConfigureAwait(false);
         if (fault?.Kind is FaultKind.Timeout or FaultKind.FinalTimeout && reply.IsDone)
-            return TimeOut(fault);
+            return TimeOut(run, step, fault);
         if (fault?.Kind == FaultKind.CrashAfter)
             Crash(fault);
         if (fault?.Kind == FaultKind.Move)
@@ -109,11 +117,13 @@ internal sealed class StepInterceptor(FaultyCluster cluster, TestInstance instan
             await cluster.Cluster.WaitUntilServedAsync().ConfigureAwait(false);
     }
 
-    private EntityReply TimeOut(Fault fault)
+    private EntityReply TimeOut(EffectRun run, Step step, Fault fault)
     {
         Log.NoteInjected(fault);
         var reply = EntityReply.Failed(Outcome.TimedOut, "The test has timed out this attempt.");
         reply.IsFinal = fault.Kind != FaultKind.Timeout;
+        if (reply.IsFinal && step.IsUnhandled)
+            cluster.Work.ExpectParked(run.Id, step);
         return reply;
     }
 

@@ -10,26 +10,40 @@ namespace Divvy.Testing;
 internal static class Steps
 {
     private static readonly FaultKind[] ofCommit = [FaultKind.CrashBefore, FaultKind.CrashAfter, FaultKind.Move];
-    private static readonly FaultKind[] ofEffect = [.. ofCommit, FaultKind.Timeout];
+    private static readonly FaultKind[] ofRequest = [FaultKind.LostResponse, FaultKind.Repeat, FaultKind.LateRepeat];
+    private static readonly FaultKind[] ofPoint = [FaultKind.Error, FaultKind.CrashBefore];
 
-    /// <summary>Without a handler, an effect that fails for good is parked, and the application has no part in that.
-    /// </summary>
-    private static readonly FaultKind[] ofHandledEffect = [.. ofEffect, FaultKind.FinalTimeout, FaultKind.Outage];
+    private static readonly FaultKind[] ofEffect =
+        [.. ofCommit, FaultKind.Timeout, FaultKind.FinalTimeout, FaultKind.Outage];
 
-    public static Step Request { get; } =
-        new("request", "", [FaultKind.LostResponse, FaultKind.Repeat, FaultKind.LateRepeat]);
+    private static readonly FaultKind[] ofHttp =
+        [FaultKind.Error, FaultKind.Unavailable, FaultKind.LostResponse, FaultKind.CrashAfter];
+
+    public static Step Request { get; } = new("request", "", ofRequest);
+
+    public static Step Webhook { get; } = new("webhook", "", ofRequest);
 
     public static Step OfTurn(Type entityClass, string method, string key) =>
         new($"{entityClass.Name}.{method}", key, ofCommit) { Method = Find(entityClass, method) };
 
     public static Step OfEffect(Type effectClass, string method, EffectRun run) =>
-        new($"{effectClass.Name}.{method}", run.Entity.Key, run.HasFailureHandler ? ofHandledEffect : ofEffect)
+        new($"{effectClass.Name}.{method}", run.Entity.Key, ofEffect)
         {
             Method = Find(effectClass, method),
+            IsUnhandled = !run.HasFailureHandler,
         };
+
+    public static Step OfHttp(Step attempt) => PartOf(attempt, "http", ofHttp);
+
+    public static Step OfCallback(Step attempt) => PartOf(attempt, "callback", [FaultKind.Early]);
+
+    public static Step OfPoint(Step attempt, string name) => PartOf(attempt, Uri.EscapeDataString(name), ofPoint);
 
     /// <summary>The step of a transaction that ends no turn; null: it only cleans up, at no particular time.</summary>
     public static Step? OfWrite(ChangeSet changes) => changes.Select(OfChange).FirstOrDefault(step => step is not null);
+
+    private static Step PartOf(Step attempt, string part, FaultKind[] faults) =>
+        new($"{attempt.Name}:{part}", attempt.Key, faults) { Method = attempt.Method };
 
     private static Step? OfChange(Change change) => change switch
     {

@@ -14,7 +14,7 @@ internal sealed class ReceivedCall(Invocation invocation)
 
     public ByteString Hash => field ??= invocation.ToReceiptHash();
 
-    /// <summary>Whether the other call is the same one in the types of another version, or of another process.</summary>
+    /// <summary>Whether the other call is the same one, as another version or process has written it.</summary>
     public bool Agrees(ReceivedCall other, EntityTurn turn)
     {
         var (sketch, sorted) = other.SketchesIn(turn);

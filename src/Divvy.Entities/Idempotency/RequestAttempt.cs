@@ -129,13 +129,13 @@ internal sealed class RequestAttempt : JournaledCalls, IDisposable
     protected override Exception ExceptionOfEndedEra(EntityReply reply) =>
         new EntityException(reply.Error, reply, reply.MayHaveRun);
 
-    protected override Intent Describe(OutgoingCall call)
+    protected override Intent Describe(OutgoingCall call, CallNames names)
     {
         var once = call.Call.Once ?? new()
         {
-            Name = NextReceiptName(call, name.Former),
+            Name = names.NextReceiptName(call, name.Former),
             Record = name.Scoped,
-            Cause = NextCause(call, record is null ? null : Id),
+            Cause = names.NextCause(call, record is null ? null : Id),
             IsOptional = !NeedsReceipts && !call.Transport.OlderInstances.MayBePresent,
         };
         var intent = new Intent { Once = once };

@@ -23,7 +23,8 @@ internal static partial class EntityLog
 
     [LoggerMessage(
         Level = LogLevel.Error,
-        Message = "{Turn} has changed other entities, was interrupted, and can be neither finished nor parked. {Cause}")]
+        Message = "{Turn} has changed other entities, was interrupted, and can be neither finished nor parked."
+            + " {Cause}")]
     public static partial void NotFinished(ILogger logger, EntityTurn turn, string cause);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Disposing an entity or one of its services failed.")]

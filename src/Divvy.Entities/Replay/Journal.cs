@@ -8,8 +8,8 @@ namespace Divvy.Entities;
 /// <remarks><para>A call that can change something is added before it is sent, and the journal is stored first. So the
 /// stored journal has every call that may have taken effect, and every reply that the code had seen by then.</para>
 /// <para>A later run is bound only by what an effect may depend on. Reads and failures that ended after the last
-/// possible effect had begun are forgotten, so that a retry sees current data and tries a failed call again. A call that
-/// has changed nothing counts as a read.</para>
+/// possible effect had begun are forgotten, so that a retry sees current data and tries a failed call again. A call
+/// that has changed nothing counts as a read.</para>
 /// <para>Calls are matched by content and not by position, because concurrent calls can start in any order.</para>
 /// </remarks>
 internal sealed class Journal

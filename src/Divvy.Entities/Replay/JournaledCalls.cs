@@ -1,6 +1,5 @@
 using System.Runtime.ExceptionServices;
 using Divvy.Entities.Protocol;
-using Divvy.StorageFormats;
 using Google.Protobuf;
 
 namespace Divvy.Entities;
@@ -17,23 +16,15 @@ internal abstract class JournaledCalls
         + " After an exception, other turns can change the state before the next attempt.";
 
     private readonly Lock gate = new();
-    private readonly Dictionary<string, int> counts = [];
-    private readonly Causes causes = new();
     private readonly Journal journal;
     private readonly ReplyQueue replies;
+    private readonly CallMatcher matcher;
     private readonly RunThread thread;
     private readonly EntityTransport home;
-
-    /// <summary>New changes, which are allowed only when the run has made all recorded ones.</summary>
-    private readonly Queue<PendingReply> waiting = [];
-
-    private List<PendingReply>? toSend;
     private Task lastWrite = Task.CompletedTask;
     private volatile Exception? stopped;
     private TaskCompletionSource? allSent;
     private ITimer? patience;
-    private int? outsideEventsAtFirstCall;
-    private int unsent;
     private bool hasCodeEnded;
     private volatile bool hasEnded;
 
@@ -49,6 +40,7 @@ internal abstract class JournaledCalls
         this.home = home;
         this.thread = thread;
         replies = new(journal);
+        matcher = new(journal, replies, Describe);
         thread.TakeReply = TakeReply;
     }
 
@@ -68,10 +60,6 @@ internal abstract class JournaledCalls
 
     /// <summary>What the messages call the code that runs.</summary>
     protected abstract string Subject { get; }
-
-    /// <summary>The code waits for Divvy, and Divvy for a recorded call.</summary>
-    private bool IsStalled =>
-        journal.UnmatchedEffects > 0 && replies.InFlight == 0 && (waiting.Count > 0 || !replies.IsEmpty);
 
     /// <summary>Makes a call, or returns the reply that an earlier run has got. A failure is a reply too.</summary>
     /// <exception cref="EntityException">The run has left the path of an earlier one.</exception>
@@ -101,7 +89,7 @@ internal abstract class JournaledCalls
         {
             hasCodeEnded = true;
             Open();
-            if (unsent > 0)
+            if (matcher.Unsent > 0)
                 allSent ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
             sent = allSent?.Task ?? Task.CompletedTask;
         }
@@ -111,17 +99,18 @@ internal abstract class JournaledCalls
     }
 
     /// <summary>Whether an exception that the code has thrown is the replayed failure of a call.</summary>
-    public bool IsReplayed(Exception thrown) => Inspect(journal => journal.FindCause(thrown))?.IsReplayedFailure == true;
+    public bool IsReplayed(Exception thrown) =>
+        Inspect(journal => journal.FindCause(thrown))?.IsReplayedFailure == true;
 
     /// <summary>The time is up. Stops the run if it is waiting for a recorded call.</summary>
     public void StopIfStalled()
     {
         lock (gate)
         {
-            if (!IsStalled || replies.IsOpen)
+            if (!matcher.IsStalled)
                 return;
-            Stop(waiting.TryPeek(out var next)
-                ? $"The call {next.Call} was not made, because an earlier run of {Subject} has made another call"
+            Stop(matcher.FirstWaiting is { } next
+                ? $"The call {next} was not made, because an earlier run of {Subject} has made another call"
                     + $" instead, so its outcome is unknown.{Advice}"
                 : DescribeMissingCall());
         }
@@ -144,7 +133,7 @@ internal abstract class JournaledCalls
     protected abstract Exception ExceptionOfEndedEra(EntityReply reply);
 
     /// <summary>Describes a new call that can change something. It runs under the lock.</summary>
-    protected abstract Intent Describe(OutgoingCall call);
+    protected abstract Intent Describe(OutgoingCall call, CallNames names);
 
     /// <summary>Sends a call as its stored intent describes it.</summary>
     protected abstract ValueTask<EntityReply> SendAsync(
@@ -152,36 +141,6 @@ internal abstract class JournaledCalls
 
     /// <summary>Stores pages in the given order, and returns when they are durable. It precedes each change.</summary>
     protected abstract Task StoreAsync(List<(int Index, ByteString Bytes)> pages);
-
-    /// <summary>Names the receipt of the next call to a target. Calls are counted by target, because calls to different
-    /// ones can start in any order. Call it from <see cref="Describe"/>.</summary>
-    protected string NextReceiptName(OutgoingCall call, string caller)
-    {
-        string name;
-        do
-        {
-            var number = counts.GetValueOrDefault(call.Target);
-            counts[call.Target] = number + 1;
-            name = ValueNames.Digest($"{number}/{caller}");
-        }
-        while (journal.HasReceipt(name));
-
-        return name;
-    }
-
-    /// <summary>Derives the cause of a new call. Call it from <see cref="Describe"/>.</summary>
-    /// <param name="call">The call.</param>
-    /// <param name="parent">The identifier of the turn or request; null: it has none that is unique.</param>
-    protected ByteString NextCause(OutgoingCall call, Guid? parent)
-    {
-        if (parent is null || call.Transport.OlderInstances.MayLackCauses)
-            return ByteString.Empty;
-        var next = Causes.Of(parent.Value, $"{call.Ordinal}/{KindOf(call)}");
-        // An earlier run has made its calls in another order.
-        while (journal.HasCause(next))
-            next = Causes.Of(next.ToBase64());
-        return next;
-    }
 
     protected T Inspect<T>(Func<Journal, T> read)
     {
@@ -251,8 +210,6 @@ internal abstract class JournaledCalls
             ExceptionDispatchInfo.Throw(reason);
     }
 
-    private static string KindOf(OutgoingCall call) => $"call/{call.Call.Invocation.Method}/{call.Target}";
-
     private string DescribeMissingCall() =>
         $"An earlier run of {Subject} has made a call that this run has not made, so its outcome is unknown.{Advice}";
 
@@ -267,25 +224,18 @@ internal abstract class JournaledCalls
         }
     }
 
-    /// <summary>The run is over or stopped, so nothing waits for a recorded call any longer.</summary>
     private void Open()
     {
-        replies.IsOpen = true;
         StopWaiting();
-        while (waiting.TryDequeue(out var call))
-            Fail(call, stopped ?? call.Call.RejectAfterRun(Subject));
+        matcher.Open(Reject);
     }
+
+    private Exception Reject(OutgoingCall call) => stopped ?? call.RejectAfterRun(Subject);
 
     private void StopWaiting()
     {
         patience?.Dispose();
         patience = null;
-    }
-
-    private void Fail(PendingReply call, Exception failure)
-    {
-        call.Failure = failure;
-        replies.AddArrived(call, thread.OutsideEvents);
     }
 
     private bool TryAccept(PendingReply call)
@@ -296,108 +246,13 @@ internal abstract class JournaledCalls
                 return false;
             ThrowIfStopped();
             thread.NoteCall();
-            outsideEventsAtFirstCall ??= thread.OutsideEvents;
-            if (!call.Call.IsReadOnly)
-                Number(call);
-            var unmatched = journal.UnmatchedEffects;
-            Route(call, journal.Match(call.Identity));
-            if (journal.UnmatchedEffects < unmatched)
+            matcher.OutsideEvents = thread.OutsideEvents;
+            if (!matcher.TryAdd(call))
+                throw Stop($"The reply to {call.Call} in an earlier run of {Subject} was too large to keep.");
+            if (call.Recorded is not null)
                 StopWaiting();
-            if (journal.UnmatchedEffects == 0 && journal.HasEarlierRuns)
-                BeginWaitingCalls();
             return true;
         }
-    }
-
-    private void Number(PendingReply call) => call.Call = call.Call with { Ordinal = causes.Count(KindOf(call.Call)) };
-
-    private void Route(PendingReply call, JournalStep? recorded)
-    {
-        if (recorded is { IsLost: false, Reply: not null })
-        {
-            replies.AddRecorded(call, recorded);
-        }
-        else if (recorded is { IsLost: true })
-        {
-            // A long list is read again. If it has changed, the calls that depend on it do not match.
-            if (call.Call is not { Operation: not null, IsReadOnly: true })
-                throw Stop($"The reply to {call.Call} in an earlier run of {Subject} was too large to keep.");
-            call.IsUnordered = true;
-            Send(call, step: null);
-        }
-        else
-        {
-            call.Recorded = recorded;
-            Begin(call);
-        }
-    }
-
-    private void BeginWaitingCalls()
-    {
-        replies.TakeUndecided().ForEach(Begin);
-        while (waiting.TryDequeue(out var call))
-            Begin(call);
-    }
-
-    /// <summary>Begins a call for which the journal has no reply that counts.</summary>
-    private void Begin(PendingReply call)
-    {
-        if (call.Recorded is { MayHaveEffect: true } open)
-        {
-            // The earlier run may have sent this call. Under its stored intent, the callee recognizes it as a retry.
-            call.IsResent = true;
-            Send(call, open);
-        }
-        else if (call.Call.IsReadOnly)
-        {
-            call.IsUnordered = call.Recorded is null && journal.UnmatchedEffects > 0;
-            Send(call, journal.AddRead(call.Identity, call.Recorded));
-        }
-        else if (call.Call.Operation is not null && IsOfOlderVersion)
-        {
-            // That version has not recorded such a request, so it is no sign of another path.
-            call.IsUnordered = true;
-            Send(call, step: null);
-        }
-        else if (journal.UnmatchedEffects > 0)
-        {
-            waiting.Enqueue(call);
-        }
-        else
-        {
-            BeginChange(call);
-        }
-    }
-
-    private void BeginChange(PendingReply call)
-    {
-        Intent intent;
-        try
-        {
-            call.Cancellation.ThrowIfCancellationRequested();
-            journal.Release(call.Recorded);
-            intent = call.Call.Operation is null
-                ? Describe(call.Call)
-                : new() { Once = new(), Number = call.Call.Transport.Random.NextInt64() };
-        }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
-        {
-            Fail(call, failure);
-            return;
-        }
-
-        replies.NoteChange(thread.OutsideEvents);
-        var followsOutside = thread.OutsideEvents != outsideEventsAtFirstCall;
-        Send(call, journal.AddIntent(intent, call.Identity, followsOutside, call.Recorded));
-    }
-
-    private void Send(PendingReply call, JournalStep? step)
-    {
-        call.Step = step;
-        call.Reply = null;
-        replies.NoteSent();
-        unsent++;
-        (toSend ??= []).Add(call);
     }
 
     /// <summary>Does what was decided under the lock.</summary>
@@ -406,9 +261,8 @@ internal abstract class JournaledCalls
         List<PendingReply>? calls;
         lock (gate)
         {
-            calls = toSend;
-            toSend = null;
-            if (!replies.IsEmpty || waiting.Count > 0)
+            calls = matcher.TakeToSend();
+            if (!replies.IsEmpty || matcher.IsStalled)
                 thread.Wake();
         }
 
@@ -423,7 +277,7 @@ internal abstract class JournaledCalls
             if (replies.Take(records: !hasEnded) is { } call)
                 return call.Give;
             // This is the only clock of the replay. It decides nothing but when a run that has left its path is told.
-            if (IsStalled && !replies.IsOpen)
+            if (matcher.IsStalled)
             {
                 var limit = journal.MayAwaitOutside ? home.Options.TurnTimeout : home.Options.RerunPatience;
                 patience ??= home.Time.CreateTimer(_ => StopIfStalled(), null, limit, Timeout.InfiniteTimeSpan);
@@ -435,41 +289,32 @@ internal abstract class JournaledCalls
 
     private async Task ExchangeAsync(PendingReply call)
     {
+        Exception? failure = null;
         try
         {
-            call.Reply = await (await LeaveAsync(call).ConfigureAwait(false)).ConfigureAwait(false);
+            var sent = await LeaveAsync(call).ConfigureAwait(false);
+            call.Reply = await sent.ConfigureAwait(false);
         }
-        catch (Exception failure)
+        catch (Exception thrown)
         {
-            call.Failure = failure;
+            failure = thrown;
         }
 
         lock (gate)
         {
             replies.NoteReturned();
             StopWaiting();
-            if (call.Reply?.Outcome == Outcome.NeedsSlot)
-                BeginAsChange(call);
-            else
+            if (failure is not null)
+                replies.AddFailed(call, failure);
+            else if (call.Reply!.Outcome != Outcome.NeedsSlot)
                 replies.AddArrived(call, thread.OutsideEvents);
+            else if (replies.IsOpen)
+                replies.AddFailed(call, Reject(call.Call));
+            else
+                matcher.BeginAsChange(call);
         }
 
         Continue();
-    }
-
-    /// <summary>The owner's version of a method that was read is not read-only.</summary>
-    private void BeginAsChange(PendingReply call)
-    {
-        call.Call = call.Call with { IsReadOnly = false };
-        if (replies.IsOpen)
-        {
-            Fail(call, stopped ?? call.Call.RejectAfterRun(Subject));
-            return;
-        }
-
-        call.Recorded = call.Step;
-        Number(call);
-        Begin(call);
     }
 
     /// <summary>Sends a call, and returns its future reply.</summary>
@@ -495,7 +340,8 @@ internal abstract class JournaledCalls
         {
             lock (gate)
             {
-                if (--unsent == 0)
+                matcher.NoteLeft();
+                if (matcher.Unsent == 0)
                     allSent?.TrySetResult();
             }
         }

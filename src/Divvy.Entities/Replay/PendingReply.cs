@@ -11,6 +11,9 @@ internal sealed class PendingReply(OutgoingCall call, CallIdentity identity, Can
 
     public CallIdentity Identity => identity;
 
+    /// <summary>Whether it reads something that can be long, such as keys or events.</summary>
+    public bool IsList => Call is { Operation: not null, IsReadOnly: true };
+
     public CancellationToken Cancellation => cancellation;
 
     public Task<EntityReply> Given => given.Task;

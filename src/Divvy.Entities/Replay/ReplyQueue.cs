@@ -37,27 +37,33 @@ internal sealed class ReplyQueue(Journal journal)
     /// <summary>A call that was sent has a reply or a failure, or is to be sent in another way.</summary>
     public void NoteReturned() => InFlight--;
 
-    /// <summary>Adds a call that has ended in this run.</summary>
+    /// <summary>Adds a call that has got its reply in this run.</summary>
     public void AddArrived(PendingReply call, int outsideEvents)
     {
         call.HeldSince = outsideEvents;
-        if (call.Failure is not null)
-            call.Step = null;
-        if (call.Failure is null && !call.Reply!.IsDone)
+        if (!call.Reply!.IsDone)
             failures.Add(call);
         else
-            (call.IsUnordered || call.Failure is not null ? unordered : arrived).Enqueue(call);
+            (call.IsUnordered ? unordered : arrived).Enqueue(call);
+    }
+
+    /// <summary>Adds a call that has no reply. The journal does not record that.</summary>
+    public void AddFailed(PendingReply call, Exception failure)
+    {
+        call.Failure = failure;
+        call.Step = null;
+        unordered.Enqueue(call);
     }
 
     /// <summary>Adds a call whose reply an earlier run has recorded.</summary>
-    public void AddRecorded(PendingReply call, JournalStep step)
+    public void AddRecorded(PendingReply call)
     {
+        var step = call.Recorded!;
         call.Reply = step.Reply;
         step.IsReplayedFailure = !step.Reply!.IsDone;
         switch (step.Giving)
         {
             case Giving.OnArrival when step.IsReplayedFailure:
-                call.Recorded = step;
                 undecided.Add(call);
                 break;
             case Giving.Withheld:
@@ -68,7 +74,6 @@ internal sealed class ReplyQueue(Journal journal)
                 unordered.Enqueue(call);
                 break;
             default:
-                call.Recorded = step;
                 recorded.Enqueue(call, step.Position);
                 break;
         }
@@ -104,9 +109,8 @@ internal sealed class ReplyQueue(Journal journal)
             return null;
         if (records && call.Step is { } step)
         {
-            var isList = call.Call is { Operation: not null, IsReadOnly: true };
             var giving = journal.UnmatchedEffects > 0 ? Giving.Early : Giving.InOrder;
-            journal.AddReply(step, call.Reply!, giving, isList ? Journal.MaxListedBytes : Journal.MaxBytes);
+            journal.AddReply(step, call.Reply!, giving, call.IsList ? Journal.MaxListedBytes : Journal.MaxBytes);
         }
 
         return call;

@@ -90,7 +90,7 @@ internal sealed class TurnCalls : JournaledCalls
         }
 
         foreach (var (index, bytes) in changed)
-            turn.Changes.Set(stored.PageAt(index).Name, new(bytes.ToByteArray(), ExpiresMs));
+            turn.Changes.Set(stored.PageAt(index).Name, ValueOf(bytes));
         turn.Changes.CutJournal(identity, Inspect(static journal => journal.Pages.Count));
     }
 
@@ -114,16 +114,16 @@ internal sealed class TurnCalls : JournaledCalls
 
     protected override Exception ExceptionOfEndedEra(EntityReply reply) => turn.StopAfterEra(reply);
 
-    protected override Intent Describe(OutgoingCall call)
+    protected override Intent Describe(OutgoingCall call, CallNames names)
     {
         if (call.Call.Once is { } byKey)
         {
-            var keyed = new Once(byKey) { Cause = NextCause(call, window is null ? turn.UniqueId : null) };
+            var keyed = new Once(byKey) { Cause = names.NextCause(call, window is null ? turn.UniqueId : null) };
             return new() { Once = keyed, RecognizedUntilMs = After(call.Transport.Options.IdempotencyRetention) };
         }
 
-        var once = new Once { Name = NextReceiptName(call, lane ??= ReadLane()), Id = turn.IdInLane };
-        once.Cause = NextCause(call, turn.UniqueId);
+        var once = new Once { Name = names.NextReceiptName(call, lane ??= ReadLane()), Id = turn.IdInLane };
+        once.Cause = names.NextCause(call, turn.UniqueId);
         // A callee can ask only the entities of its own namespace.
         if (call.Transport != turn.Context.Transport)
         {
@@ -162,26 +162,22 @@ internal sealed class TurnCalls : JournaledCalls
 
     protected override async Task StoreAsync(List<(int Index, ByteString Bytes)> pages)
     {
-        List<(StateKey Key, StoredValue Value)> values =
-            [.. pages.Select(page => (stored.PageAt(page.Index), new StoredValue(page.Bytes.ToByteArray(), ExpiresMs)))];
-        (StateKey Key, StoredValue Value)? mark = null;
+        var values = pages.ConvertAll(page => (stored.PageAt(page.Index), ValueOf(page.Bytes)));
+        // The mark shares the commit of the page that completes the journal.
+        var shared = Math.Min(1, values.Count);
         if (!hasMark && !turn.IsResumed)
         {
-            var described = BegunMark.Describe(turn, stored.Name);
-            values.InsertRange(0, described[..^1]);
-            mark = described[^1];
+            var mark = BegunMark.Describe(turn, stored.Name);
+            values = [.. mark[..^1], .. values, mark[^1]];
+            shared++;
             hasMark = true;
         }
 
         isInStore = true;
-        foreach (var value in values.SkipLast(1))
+        foreach (var value in values[..^shared])
             await WriteAsync([value]).ConfigureAwait(false);
-        // The mark shares the commit of the page that completes the journal.
-        List<(StateKey Key, StoredValue Value)> last = [.. values.TakeLast(1)];
-        if (mark is { } begun)
-            last.Add(begun);
-        if (last.Count > 0)
-            await WriteAsync(last).ConfigureAwait(false);
+        if (shared > 0)
+            await WriteAsync(values[^shared..]).ConfigureAwait(false);
     }
 
     private static long Ms(TimeSpan span) => (long)span.TotalMilliseconds;
@@ -197,6 +193,8 @@ internal sealed class TurnCalls : JournaledCalls
             journal.Pages.ChangeAll();
         return journal;
     }
+
+    private StoredValue ValueOf(ByteString page) => new(page.ToByteArray(), ExpiresMs);
 
     private async Task WriteAsync(List<(StateKey Key, StoredValue Value)> values)
     {

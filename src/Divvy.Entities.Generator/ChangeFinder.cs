@@ -64,6 +64,9 @@ internal sealed class ChangeFinder(StateUse uses)
     {
         if (EntityClass.Is(method.ContainingType, EntityClass.Library, collections))
             return collectionChanges.Contains(method.Name);
+        // Parallel code would get its identifiers in another order in each run.
+        if (method.Name == "NewId" && EntityClass.Is(method.ContainingType, EntityClass.Library, "Entity"))
+            return true;
         var isOfState = IsStored(receiver);
         if (isOfState && HarmlessCode.ChangesCollection(method))
             return true;

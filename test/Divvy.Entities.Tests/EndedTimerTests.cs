@@ -31,6 +31,7 @@ public sealed class EndedTimerTests
     {
         await using var world = await World.StartAsync();
         await EndHalfDoneAsync(world, end, hasHandler: false);
+        (await world.ValuesAsync("k", ValueKind.Timer, nameof(Biller))).Count.ShouldBe(end == "replace" ? 1 : 0);
         await world.Biller("k").CancelAsync();
         await world.Biller("k").DeleteAsync();
 
@@ -77,6 +78,7 @@ public sealed class EndedTimerTests
     [InlineData("basic", 1, "basic,basic,basic,basic,basic")]
     [InlineData("gold", 1, "basic,basic,basic,gold,gold")]
     [InlineData("gold", 2, "basic,basic,basic,gold")]
+    [InlineData("once", 0, "basic,basic,basic,once")]
     public async Task Schedule_SetAgainWhileOccurrencesAreDue_LosesNone(string plan, int hours, string bills)
     {
         await using var world = await World.StartAsync();
@@ -109,6 +111,40 @@ public sealed class EndedTimerTests
         await world.AdvanceAsync(2 * Hour);
 
         (await world.Biller("k").ItemsAsync()).ShouldBe(["basic 1", "basic 1", "basic 1", "gold"]);
+    }
+
+    [Fact]
+    public async Task DueOccurrence_OfAReplacedSchedule_CanCancelIt()
+    {
+        await using var world = await World.StartAsync();
+        await world.Biller("k").SubscribeAsync("last", 1);
+
+        await SubscribeAfterThreeHoursAsync(world, "gold", 1);
+        await world.AdvanceAsync(2 * Hour);
+
+        (await world.Biller("k").ItemsAsync()).ShouldBe(["last"]);
+    }
+
+    [Theory]
+    [InlineData("", "basic,silver,gold")]
+    [InlineData("cancel", "")]
+    [InlineData("delete", "")]
+    public async Task Occurrence_ThatIsRetriedAfterItsScheduleWasReplaced_ComesFirst_UnlessTheTimerEnds(string end, string bills)
+    {
+        await using var world = await World.StartAsync();
+        var entity = world.Biller("k");
+        world.Script.Fail("basic");
+        await entity.SubscribeAsync("basic", 1);
+        await world.AdvanceAsync(Hour);
+        await entity.SubscribeAsync("silver", 1);
+        await world.AdvanceAsync(Hour);
+        await entity.SubscribeAsync("gold", 1);
+
+        await (end == "cancel" ? entity.CancelAsync() : end == "delete" ? entity.DeleteAsync() : Task.CompletedTask);
+        world.Script.Steps.Clear();
+        await world.AdvanceAsync(Hour);
+
+        string.Join(',', await entity.ItemsAsync()).ShouldBe(bills);
     }
 
     private static async Task SubscribeAfterThreeHoursAsync(World world, string plan, int hours)

@@ -19,10 +19,9 @@ public sealed class InterruptedTurnTests
     public async Task Turn_InterruptedByACrash_FinishesBeforeASecondPayment(string cause)
     {
         await using var world = await World.StartAsync(3, more: services => services.AddShardStore(World.Space, store => store.MaxValueBytes = 8000));
-        await InterruptAsync(world, cause);
+        await InterruptAsync(world, cause, () => PauseWork(world));
 
         await world.Biller("k").PayAsync("");
-        await world.AdvanceAsync(TimeSpan.FromMinutes(1));
 
         (await world["wallet"].ItemsAsync()).ShouldBe(["pay"]);
         (await world.ValuesAsync("k", ValueKind.Begun, nameof(Biller))).ShouldBeEmpty();
@@ -34,7 +33,7 @@ public sealed class InterruptedTurnTests
     public async Task Call_InterruptedByACrash_FinishesBeforeReads()
     {
         await using var world = await World.StartAsync(3);
-        await InterruptAsync(world, "call");
+        await InterruptAsync(world, "call", () => PauseWork(world));
 
         var reads = await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => world.Biller("k").ItemsAsync()));
 
@@ -48,9 +47,9 @@ public sealed class InterruptedTurnTests
     public async Task Call_WhoseCallerIsGone_FinishesAfterALongOutage(string cause)
     {
         await using var world = await World.StartAsync(3);
-        await InterruptAsync(world, cause);
+        await InterruptAsync(world, cause, () => world.Clock.Advance(TimeSpan.FromDays(3)));
 
-        await world.AdvanceAsync(TimeSpan.FromDays(3));
+        await world.Cluster.WaitForEntitiesAsync();
 
         world.Script.RunsOf("paid").ShouldBe(2);
         (await world.Biller("k").ItemsAsync()).ShouldBe(["paid"]);
@@ -61,9 +60,8 @@ public sealed class InterruptedTurnTests
     public async Task Call_WhoseCallerIsGone_AndThatThenFails_IsParked_AndAnOperatorFinishesIt()
     {
         await using var world = await World.StartAsync(3);
-        await InterruptAsync(world, "call");
-        world.Script.Fail("paid");
-        await world.AdvanceAsync(TimeSpan.FromMinutes(1));
+        await InterruptAsync(world, "call", () => world.Script.Fail("paid"));
+        await world.Cluster.WaitForEntitiesAsync();
         await world.AdvanceAsync(TimeSpan.FromDays(30));
         world.Script.Steps.Clear();
 
@@ -92,6 +90,97 @@ public sealed class InterruptedTurnTests
     }
 
     [Fact]
+    public async Task Call_ThatItsCallerCancelsAfterCallsThatChangedNothing_IsNotResumed()
+    {
+        await using var world = await World.StartAsync(1);
+        world.Script.Steps["waiting"] = token => Task.Delay(Timeout.Infinite, token);
+        world.Programs["wait"] = async run =>
+        {
+            await run.Entities.Get<Biller>("stock").TryTakeAsync("seat");
+            await world.Script.RunAsync("waiting", run.Token);
+            return "taken";
+        };
+        using var cancellation = new CancellationTokenSource();
+        var call = world.Scripted("k").RunAsync("wait", cancellation.Token);
+        await world.EnteredAsync("waiting");
+        world.Script.Steps.Clear();
+
+        await cancellation.CancelAsync();
+        await Should.ThrowAsync<OperationCanceledException>(call);
+
+        (await world.Scripted("k").ResultsAsync()).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task NewState_WithARandomDefault_IsTheSameInTheNextRun()
+    {
+        await using var world = await World.StartAsync(3, more: services => services.AddEntity<Voucher>());
+        var voucher = world.ClientFor("k").Get<Voucher>("k");
+        world.Script.Hold("listed");
+        var call = voucher.CreateAsync();
+        await world.EnteredAsync("listed");
+        world.Script.Steps.Clear();
+
+        await world.Cluster.OwnerOf("k").CrashAsync();
+
+        var code = await call;
+        (await world["index"].ItemsAsync()).ShouldBe([code]);
+        (await world.ValuesAsync("k", ValueKind.Draft, nameof(Voucher))).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task Call_WhoseFailureFindsNoRoom_MayHaveRun()
+    {
+        await using var world = await World.StartAsync(1);
+        world.Script.Steps["pay"] = _ =>
+        {
+            world.Cluster.FailNextWrite(ShardStoreFailure.Full);
+            throw new FormatException();
+        };
+
+        var failure = await Should.ThrowAsync<EntityException>(world.Biller("k").PayAsync(""));
+
+        (failure.Failure, failure.MayHaveRun).ShouldBe((EntityFailure.Full, true));
+    }
+
+    [Fact]
+    public async Task Rerun_ThatDeclinesBeforeItsRecordedChange_HasAnUnknownOutcome()
+    {
+        await using var world = await World.StartAsync(1);
+        var entity = world.Biller("k").WithIdempotencyKey("one");
+        world.Script.Steps["paid"] = _ => throw new IOException();
+        await Should.ThrowAsync<EntityException>(entity.PayUnlessClosedAsync());
+        await world.Biller("k").AddAsync("closed");
+
+        var failure = await Should.ThrowAsync<EntityException>(entity.PayUnlessClosedAsync());
+
+        failure.Failure.ShouldBe(EntityFailure.OutcomeUnknown);
+    }
+
+    [Fact]
+    public async Task Turn_ThatAMoveCancels_CannotReactToThat()
+    {
+        await using var world = await World.StartAsync();
+        world.Script.Steps["slow"] = token => Task.Delay(Timeout.Infinite, token);
+        world.Programs["buy"] = async run =>
+        {
+            await run["wallet"].AppendAsync("pay");
+            var slow = await Task.WhenAny(world.Script.RunAsync("slow", run.Token));
+            if (slow.IsCanceled)
+                await run["wallet"].AppendAsync("refund");
+            return $"{slow.Status}";
+        };
+        var call = world.Scripted("k").RunAsync("buy");
+        await world.EnteredAsync("slow");
+        world.Script.Steps.Clear();
+
+        await world.Cluster.OwnerOf("k").DrainAsync();
+
+        (await call).ShouldBe("RanToCompletion");
+        world.Script.RunsOf("refund").ShouldBe(0);
+    }
+
+    [Fact]
     public async Task Mark_OfATurnThatAnEarlierVersionHasFinished_IsOnlyRemoved()
     {
         await using var world = await World.StartAsync(1);
@@ -107,8 +196,15 @@ public sealed class InterruptedTurnTests
         (await world["wallet"].ItemsAsync()).ShouldBe(["pay"]);
     }
 
+    /// <summary>Otherwise the next owner's scan would usually find the turn first.</summary>
+    private static void PauseWork(World world)
+    {
+        foreach (var instance in world.Cluster.Instances)
+            instance.Services.GetRequiredService<EntityClient>().Transport.Options.IsPaused = true;
+    }
+
     /// <summary>Crashes the owner after the payment. A call comes from that owner, so nobody retries it.</summary>
-    private static async Task InterruptAsync(World world, string cause)
+    private static async Task InterruptAsync(World world, string cause, Action? beforeCrash = null)
     {
         var owner = world.Cluster.OwnerOf("k");
         var entity = owner.Services.GetRequiredService<EntityClient>().Get<Biller>("k");
@@ -126,6 +222,7 @@ public sealed class InterruptedTurnTests
         await gone.CancelAsync();
         await started.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         world.Script.Steps.Clear();
+        beforeCrash?.Invoke();
         await owner.CrashAsync();
     }
 }

@@ -41,6 +41,7 @@ public sealed class ParallelChangeTests
     [InlineData("Prices.RemoveAsync(1)")]
     [InlineData("Send<A>(Key)")]
     [InlineData("ClearState()")]
+    [InlineData("NewId()")]
     public async Task Change_OfAnyKind_IsReportedAtItsPlace(string change)
     {
         var found = await FindAsync($"var items = State.Items; void Local() => Add(1); await Task.Run(() => {{ {change}; }});");

@@ -141,6 +141,108 @@ public sealed class ReplyOrderTests
     }
 
     [Fact]
+    public async Task Failure_BesideBranchesThatPassThroughTheThreadPool_IsTriedAgain()
+    {
+        await using var world = await World.StartAsync();
+        world.Script.Fail("0");
+        world.Programs["all"] = async run =>
+        {
+            using var limit = new SemaphoreSlim(2);
+            await Task.WhenAll(Enumerable.Range(0, 10).Select(async number =>
+            {
+                await limit.WaitAsync(run.Token);
+                await run[$"{number}"].AppendAsync($"{number}");
+                limit.Release();
+            }));
+            return "done";
+        };
+
+        await RunTwiceAsync(world, "all");
+
+        (await world.Scripted("k").ResultsAsync()).ShouldBe(["done"]);
+    }
+
+    [Fact]
+    public async Task DeclaredException_BesideASlowCall_IsNotHeld()
+    {
+        await using var world = await World.StartAsync();
+        var slow = world.Script.Hold("slow");
+        world.Programs["ask"] = async run =>
+        {
+            var other = run["other"].LookAsync("slow");
+            await Task.WhenAny(run.Entities.Get<Biller>("b").DeclineAsync());
+            slow.SetResult();
+            await other;
+            return "declined";
+        };
+
+        (await world.Scripted("k").RunAsync("ask")).ShouldBe("declined");
+    }
+
+    [Fact]
+    public async Task Failure_BesideASubscription_IsNotHeld()
+    {
+        await using var world = await World.StartAsync();
+        world.Script.Fail("start");
+        world.Programs["start"] = async run =>
+        {
+            using var end = new CancellationTokenSource();
+            var outcome = run["order"].ReadEventsAsync(0, end.Token).FirstAsync(end.Token).AsTask();
+            await Task.WhenAny(run["order"].AppendAsync("start"));
+            await end.CancelAsync();
+            return $"{(await Task.WhenAny(outcome)).Status}";
+        };
+
+        (await world.Scripted("k").RunAsync("start")).ShouldBe("Canceled");
+    }
+
+    [Fact]
+    public async Task Reply_ThatCameAfterATimeoutButBeforeItsReaction_ComesAfterThatTimeoutInTheRetry()
+    {
+        await using var world = await World.StartAsync();
+        var slow = world.Script.Hold("slow");
+        world.Programs["ship"] = async run =>
+        {
+            var shipping = run["a"].AppendAsync("slow");
+            var isLate = await Task.WhenAny(shipping, Task.Delay(100, run.Token)) != shipping;
+            await run["b"].LookAsync("status");
+            await shipping;
+            await run["wallet"].AppendAsync(isLate ? "refund" : "keep");
+            await world.Script.RunAsync("end", default);
+            return "done";
+        };
+
+        await RunTwiceAsync(world, "ship", async () =>
+        {
+            await world.EnteredAsync("status");
+            slow.SetResult();
+        });
+
+        (await world.Scripted("k").ResultsAsync()).ShouldBe(["done"]);
+    }
+
+    [Theory]
+    [InlineData(4, 2)]
+    [InlineData(1, 1)]
+    public async Task Retry_OffTheThreadAndInAnotherOrder_Finishes(int workers, int workersInRetry)
+    {
+        await using var world = await World.StartAsync(options: options => options.TurnTimeout = TimeSpan.FromSeconds(6));
+        world.Programs["all"] = async run =>
+        {
+            var isRetry = world.Script.RunsOf("end") > 0;
+            var options = new ParallelOptions { MaxDegreeOfParallelism = isRetry ? workersInRetry : workers };
+            await Parallel.ForEachAsync(isRetry ? "fedcba" : "abcdef", options, async (key, _) => await run[$"{key}"].AppendAsync("x", CancellationToken.None));
+            await world.Script.RunAsync("end", default);
+            return "done";
+        };
+
+        await RunTwiceAsync(world, "all");
+
+        (await world.Scripted("k").ResultsAsync()).ShouldBe(["done"]);
+        world.Script.RunsOf("x").ShouldBe(6);
+    }
+
+    [Fact]
     public async Task Failure_BesideABranchThatPolls_IsNotHeldForEver()
     {
         await using var world = await World.StartAsync(1);

@@ -40,6 +40,8 @@ public sealed class TurnThreadTests
     [InlineData("after leaving")]
     [InlineData("earlier call after leaving")]
     [InlineData("sleep")]
+    [InlineData("sleep for a helper")]
+    [InlineData("in a lock")]
     [InlineData("yield")]
     [InlineData("parallel")]
     public async Task Code_ThatBlocksOrLeavesTheThread_StillGetsItsReplies(string style)
@@ -92,6 +94,36 @@ public sealed class TurnThreadTests
         }
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Load_OfTheEntitysOwnValues_LetsOtherBranchesGoFirst_WhetherOrNotItIsInMemory(bool isInMemory)
+    {
+        var thread = new RunThread(TimeProvider.System);
+        var load = new TaskCompletionSource<int>();
+        List<string> order = [];
+        if (isInMemory)
+            load.SetResult(0);
+
+        var run = thread.Begin(async () =>
+        {
+            var loading = LoadAsync();
+            order.Add("other");
+            await loading;
+            return 0;
+        });
+        load.TrySetResult(0);
+        await run;
+
+        order.ShouldBe(["other", "loaded"]);
+
+        async Task LoadAsync()
+        {
+            await thread.Follow(load.Task);
+            order.Add("loaded");
+        }
+    }
+
     [Fact]
     public async Task Code_ThatOutlivesItsTurn_ContinuesWithoutItsThread()
     {
@@ -113,6 +145,27 @@ public sealed class TurnThreadTests
         {
             await ended.Task;
             return SynchronizationContext.Current;
+        }
+    }
+
+    [Fact]
+    public async Task BackgroundTask_ThatYieldsWithoutTheFlow_LeavesTheThread()
+    {
+        await using var world = await World.StartAsync();
+        world.Programs["start"] = async _ =>
+        {
+            Task<bool> background;
+            using (ExecutionContext.SuppressFlow())
+                background = HasContextAsync();
+            return $"{await background}";
+        };
+
+        (await world.Scripted("k").RunAsync("start")).ShouldBe("False");
+
+        static async Task<bool> HasContextAsync()
+        {
+            await Task.Yield();
+            return SynchronizationContext.Current is not null;
         }
     }
 
@@ -140,6 +193,13 @@ public sealed class TurnThreadTests
                 for (var calls = Task.WhenAll(call(), call()); !calls.IsCompleted;)
                     Thread.Sleep(1);
                 return "";
+            case "sleep for a helper":
+                for (var calls = TwiceAsync(); !calls.IsCompleted;)
+                    Thread.Sleep(1);
+                return "";
+            case "in a lock":
+                await Task.WhenAll(LockAsync(), LockAsync());
+                return "";
             case "yield":
                 for (var calls = TwiceAsync(); !calls.IsCompleted;)
                     await Task.Yield();
@@ -147,6 +207,13 @@ public sealed class TurnThreadTests
             default:
                 Parallel.For(0, 2, _ => call().Wait());
                 return "";
+        }
+
+        async Task LockAsync()
+        {
+            await Task.Yield();
+            lock (call)
+                call().Wait();
         }
 
         async Task<string> TwiceAsync() => $"{await call()} {await call()}";

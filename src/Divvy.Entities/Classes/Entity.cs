@@ -114,7 +114,7 @@ public abstract class Entity : IEntityContract
 
     /// <summary>Cancels a timer, even if it is due, is being retried or is parked. An occurrence that has changed
     /// another entity goes to its failure handler, or is parked. An unknown name has no effect.</summary>
-    protected void CancelTimer(string name) => Turn.CancelTimer(CheckName(name));
+    protected void CancelTimer(string name) => Turn.Changes.CancelTimer(CheckName(name));
 
     /// <summary>Lists this entity's timers, the earliest first. It includes the changes of this turn.</summary>
     protected IReadOnlyList<EntityTimer> GetTimers() => EntityTimer.ListOf(Turn);

@@ -51,16 +51,21 @@ internal sealed class TurnCollections(EntityTurn turn) : IDisposable
     /// <param name="operation">The operation.</param>
     /// <param name="clears">It removes all items, so their keys can have any type.</param>
     public ValueTask<T> RunAsync<T>(
-        CollectionSource source, Func<OpenCollection, ValueTask<T>> operation, bool clears = false) =>
-        turn.Thread.Follow(InOrderAsync(async () =>
+        CollectionSource source, Func<OpenCollection, ValueTask<T>> operation, bool clears = false)
+    {
+        var result = InOrderAsync(async () =>
         {
             var collection = await OpenAsync(source, clears).ConfigureAwait(false);
             return await operation(collection).ConfigureAwait(false);
-        }));
+        });
+        // Whether a page is in memory must not decide the order of the turn's branches (E32).
+        var mayWait = turn.Shard.Loader is not null || !result.IsCompleted;
+        return mayWait && turn.MayWrite ? turn.Thread.Follow(result.AsTask()) : result;
+    }
 
     /// <summary>The method has returned. Waits for its operations, and adds their changes to those of the turn.
-    /// False: they have changed nothing.</summary>
-    public async ValueTask<bool> CompleteAsync()
+    /// </summary>
+    public async ValueTask CompleteAsync()
     {
         var isChanged = await InOrderAsync(async () =>
         {
@@ -71,7 +76,6 @@ internal sealed class TurnCollections(EntityTurn turn) : IDisposable
         }).ConfigureAwait(false);
         if (isChanged && turn.MayWrite && turn.IsRunning)
             turn.Changes.Collections = this;
-        return isChanged;
     }
 
     /// <summary>Adds the changes to the turn's transaction.</summary>

@@ -80,7 +80,8 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
         catch (ShardStoreException failure)
         {
             reply = EntityReply.Of(failure);
-            reply.MayHaveRun = turn?.Calls?.HasEffects == true;
+            // A turn that has left its mark is finished later.
+            reply.MayHaveRun = turn is { HasBegunMark: true } or { Calls.HasEffects: true };
             // Work that may have had effects waits for the end of a pause instead, so that it can complete.
             var isStart = request.Call is not null || request.Record?.Begin is not null;
             reply.HasNotBegun = failure.AwaitsResume && isStart && turn?.Calls is null;

@@ -54,7 +54,7 @@ public sealed class EntityOptions
     /// </summary>
     public bool IsPaused { get; set; }
 
-    /// <summary>How long a run can wait for a recorded call that has needed only replies, before it is stopped.
+    /// <summary>How long a run that has made a recorded call with other arguments can still make the right one.
     /// </summary>
     internal TimeSpan RerunPatience { get; set; } = TimeSpan.FromSeconds(2);
 

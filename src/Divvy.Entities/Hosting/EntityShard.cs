@@ -63,7 +63,12 @@ internal sealed class EntityShard : IShardWorker
         Sources.Tick(IsActive);
     }
 
-    public void NoteDue(StateKey key, long dueMs) => Scheduler.Add(key, dueMs);
+    /// <summary>The mark of a turn is usually gone a moment later, so it is left to a scan.</summary>
+    public void NoteDue(StateKey key, long dueMs)
+    {
+        if (!key.Name.EndsWith(BegunMark.Word, StringComparison.Ordinal) || ValueKinds.Of(key.Name) != ValueKind.Begun)
+            Scheduler.Add(key, dueMs);
+    }
 
     public void Complete(ShardTransaction transaction) => Projections.MarkChanges(transaction);
 

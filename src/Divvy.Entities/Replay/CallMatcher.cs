@@ -15,15 +15,14 @@ internal sealed class CallMatcher(Journal journal, ReplyQueue replies, Func<Outg
     private readonly Queue<PendingReply> waiting = [];
 
     private List<PendingReply>? toSend;
-    private int? outsideEventsAtFirstCall;
 
-    /// <summary>The <see cref="RunThread.OutsideEvents"/> so far.</summary>
-    public int OutsideEvents { get; set; }
+    /// <summary>The waits of the code so far.</summary>
+    public Waits Waits { get; set; }
 
     /// <summary>How many calls are to be sent, and have not left yet.</summary>
     public int Unsent { get; private set; }
 
-    public OutgoingCall? FirstWaiting => waiting.TryPeek(out var first) ? first.Call : null;
+    public PendingReply? FirstWaiting => waiting.TryPeek(out var first) ? first : null;
 
     /// <summary>Whether the code waits for Divvy, and Divvy for a recorded call.</summary>
     public bool IsStalled => journal.UnmatchedEffects > 0
@@ -33,7 +32,6 @@ internal sealed class CallMatcher(Journal journal, ReplyQueue replies, Func<Outg
     /// <summary>Takes a call that the code makes. False: its recorded reply was too large to keep.</summary>
     public bool TryAdd(PendingReply call)
     {
-        outsideEventsAtFirstCall ??= OutsideEvents;
         if (!call.Call.IsReadOnly)
             call.Call = names.Number(call.Call);
         call.Recorded = journal.Match(call.Identity);
@@ -95,7 +93,7 @@ internal sealed class CallMatcher(Journal journal, ReplyQueue replies, Func<Outg
         else if (call.Call.IsReadOnly)
         {
             call.IsUnordered = call.Recorded is null && journal.UnmatchedEffects > 0;
-            Send(call, journal.AddRead(call.Identity, call.Recorded));
+            Send(call, journal.AddRead(call.Identity, Waits.Timeouts > 0, call.Recorded));
         }
         else if (call.Call.Operation is not null && journal.Pages.IsOfOlderVersion)
         {
@@ -129,9 +127,8 @@ internal sealed class CallMatcher(Journal journal, ReplyQueue replies, Func<Outg
             return;
         }
 
-        replies.NoteChange(OutsideEvents);
-        var followsOutside = OutsideEvents != outsideEventsAtFirstCall;
-        Send(call, journal.AddIntent(intent, call.Identity, followsOutside, call.Recorded));
+        replies.NoteChange(Waits.Timeouts);
+        Send(call, journal.AddIntent(intent, call.Identity, Waits.Outside > 0, call.Recorded));
     }
 
     private void SendUnrecorded(PendingReply call)
@@ -144,7 +141,7 @@ internal sealed class CallMatcher(Journal journal, ReplyQueue replies, Func<Outg
     {
         call.Step = step;
         call.Reply = null;
-        replies.NoteSent();
+        replies.NoteSent(call);
         Unsent++;
         (toSend ??= []).Add(call);
     }

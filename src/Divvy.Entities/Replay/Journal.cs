@@ -29,7 +29,7 @@ internal sealed class Journal
     private readonly HashSet<string> receiptNames = [];
     private readonly HashSet<ByteString>? causes;
 
-    /// <summary>The unmatched changes that have followed a wait for something else than a reply.</summary>
+    /// <summary>The unmatched calls that have followed a wait for something else than a reply.</summary>
     private readonly SortedSet<int>? awaited;
 
     private int lastStep = -1;
@@ -51,7 +51,7 @@ internal sealed class Journal
         foreach (var step in steps.Values)
         {
             UnmatchedEffects += step.MayHaveEffect ? 1 : 0;
-            if (step is { MayHaveEffect: true, FollowsOutside: true })
+            if (step.FollowsOutside)
                 (awaited ??= []).Add(step.Number);
             if (step.Intent?.Once is { } once)
                 receiptNames.Add(once.Name);
@@ -67,15 +67,22 @@ internal sealed class Journal
     /// <summary>How many calls of earlier runs may have taken effect, and were not yet made by this run.</summary>
     public int UnmatchedEffects { get; private set; }
 
-    /// <summary>The first of those that the code may still make without any reply; null: there is none.</summary>
-    public int? FirstAwaitedEffect => awaited?.Count > 0 ? awaited.Min : null;
-
-    /// <summary>Whether the code may take long to make one of those.</summary>
-    public bool MayAwaitOutside => FirstAwaitedEffect is not null || Pages.LacksOrder;
-
     public bool HasEarlierRuns => unmatched is not null;
 
     public bool HasEffects => Steps.Any(step => step.MayHaveEffect);
+
+    /// <summary>Whether the code may still make a call that an earlier run has begun while this one was in flight, and
+    /// that has followed an outside wait. The reply must not come before that.</summary>
+    /// <param name="step">The call.</param>
+    /// <param name="until">The last step that had begun before its reply.</param>
+    public bool AwaitsCallDuring(JournalStep step, int until) =>
+        UnmatchedEffects > 0 && awaited?.Count > 0 && until > step.Number
+        && awaited.GetViewBetween(step.Number + 1, until).Min > 0;
+
+    /// <summary>Whether a new call stands in the place of a recorded one with other arguments, which has needed no
+    /// outside wait.</summary>
+    public bool HasOtherArgumentsFor(CallIdentity call) =>
+        !Pages.LacksOrder && unmatched?.WithSubjectOf(call.Sketch)?.Any(IsPromptEffect) == true;
 
     /// <summary>Whether a call of an earlier run has a receipt with this name.</summary>
     public bool HasReceipt(string name) => receiptNames.Contains(name);
@@ -118,9 +125,10 @@ internal sealed class Journal
     }
 
     /// <param name="call">The call.</param>
+    /// <param name="followsTimeout">See <see cref="JournalStep.FollowsOutside"/>.</param>
     /// <param name="replaces">A step without an effect, which no longer counts.</param>
-    public JournalStep AddRead(CallIdentity call, JournalStep? replaces = null) =>
-        AddCall(new() { ReadHash = call.Hash }, call, replaces);
+    public JournalStep AddRead(CallIdentity call, bool followsTimeout = false, JournalStep? replaces = null) =>
+        AddCall(new() { ReadHash = call.Hash, FollowsOutside = followsTimeout }, call, replaces);
 
     /// <summary>Adds a call that can change something. Store the journal before sending it.</summary>
     public JournalStep AddIntent(
@@ -150,6 +158,8 @@ internal sealed class Journal
         }
         while (!rest.IsEmpty);
     }
+
+    private static bool IsPromptEffect(JournalStep step) => step is { MayHaveEffect: true, FollowsOutside: false };
 
     private JournalStep AddCall(JournalEntry entry, CallIdentity call, JournalStep? replaces)
     {

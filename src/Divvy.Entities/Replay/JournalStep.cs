@@ -19,8 +19,8 @@ internal sealed class JournalStep(int number, ByteString hash, Intent? intent)
     /// <inheritdoc cref="CallIdentity.SortedSketch"/>
     public ByteString SortedSketch { get; init; } = ByteString.Empty;
 
-    /// <summary>Its run had also waited for something else than a reply, so a later run may take long to make it.
-    /// </summary>
+    /// <summary>Its run had also waited for something else than a reply, so a later run may take long to make it. A
+    /// read has this only after a possible timeout, because a later run need not make it.</summary>
     public bool FollowsOutside { get; init; }
 
     public Intent? Intent => intent;

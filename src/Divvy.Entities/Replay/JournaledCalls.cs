@@ -72,7 +72,11 @@ internal abstract class JournaledCalls
         if (!TryAccept(pending))
             return await call.SendAfterRunAsync(Subject, cancellation).ConfigureAwait(false);
         Continue();
-        var reply = await pending.Given.WaitAsync(cancellation).ConfigureAwait(false);
+        var given = pending.Given.WaitAsync(cancellation);
+        await ((Task)given).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (given.IsCanceled)
+            thread.NoteTimeout();
+        var reply = await given.ConfigureAwait(false);
         if (!reply.HasEraEnded)
             return reply;
         // What has stopped the run earlier does not say whether this call may have run.
@@ -110,7 +114,7 @@ internal abstract class JournaledCalls
             if (!matcher.IsStalled)
                 return;
             Stop(matcher.FirstWaiting is { } next
-                ? $"The call {next} was not made, because an earlier run of {Subject} has made another call"
+                ? $"The call {next.Call} was not made, because an earlier run of {Subject} has made another call"
                     + $" instead, so its outcome is unknown.{Advice}"
                 : DescribeMissingCall());
         }
@@ -122,9 +126,13 @@ internal abstract class JournaledCalls
     public void ThrowIfIncomplete()
     {
         ThrowIfStopped();
-        if (Inspect(static journal => journal.UnmatchedEffects > 0))
-            throw Stop(DescribeMissingCall());
+        if (FindMissingCall() is { } error)
+            throw Stop(error);
     }
+
+    /// <summary>Says that the run has not made all recorded changes; null: it has.</summary>
+    public string? FindMissingCall() =>
+        Inspect(static journal => journal.UnmatchedEffects > 0) ? DescribeMissingCall() : null;
 
     /// <summary>Waits for what must precede any call.</summary>
     protected virtual Task PrepareAsync() => Task.CompletedTask;
@@ -246,7 +254,7 @@ internal abstract class JournaledCalls
                 return false;
             ThrowIfStopped();
             thread.NoteCall();
-            matcher.OutsideEvents = thread.OutsideEvents;
+            matcher.Waits = thread.Waits;
             if (!matcher.TryAdd(call))
                 throw Stop($"The reply to {call.Call} in an earlier run of {Subject} was too large to keep.");
             if (call.Recorded is not null)
@@ -276,14 +284,37 @@ internal abstract class JournaledCalls
         {
             if (replies.Take(records: !hasEnded) is { } call)
                 return call.Give;
-            // This is the only clock of the replay. It decides nothing but when a run that has left its path is told.
+            if (replies.AwaitsQuiet)
+                thread.CallWhenQuiet(NoteQuiet);
             if (matcher.IsStalled)
-            {
-                var limit = journal.MayAwaitOutside ? home.Options.TurnTimeout : home.Options.RerunPatience;
-                patience ??= home.Time.CreateTimer(_ => StopIfStalled(), null, limit, Timeout.InfiniteTimeSpan);
-            }
-
+                patience ??= home.Time.CreateTimer(_ => LeaveOrder(), null, FindPatience(), Timeout.InfiniteTimeSpan);
             return null;
+        }
+    }
+
+    private void NoteQuiet()
+    {
+        lock (gate)
+            replies.NoteQuiet();
+        thread.Wake();
+    }
+
+    /// <summary>The only clock of the replay. Its end shows that the run has left the path of the earlier one.
+    /// </summary>
+    private TimeSpan FindPatience() => matcher.FirstWaiting is { } call && journal.HasOtherArgumentsFor(call.Identity)
+        ? home.Options.RerunPatience
+        : home.Options.TurnTimeout / 2;
+
+    /// <summary>The run may still make the same calls in another order. Otherwise it is stopped.</summary>
+    private void LeaveOrder()
+    {
+        lock (gate)
+        {
+            StopWaiting();
+            if (replies.IsEmpty || replies.IgnoresOrder)
+                StopIfStalled();
+            replies.IgnoresOrder = true;
+            thread.Wake();
         }
     }
 
@@ -302,12 +333,12 @@ internal abstract class JournaledCalls
 
         lock (gate)
         {
-            replies.NoteReturned();
+            replies.NoteReturned(call);
             StopWaiting();
             if (failure is not null)
                 replies.AddFailed(call, failure);
             else if (call.Reply!.Outcome != Outcome.NeedsSlot)
-                replies.AddArrived(call, thread.OutsideEvents);
+                replies.AddArrived(call, thread.Waits.Timeouts);
             else if (replies.IsOpen)
                 replies.AddFailed(call, Reject(call.Call));
             else

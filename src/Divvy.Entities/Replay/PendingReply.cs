@@ -14,6 +14,9 @@ internal sealed class PendingReply(OutgoingCall call, CallIdentity identity, Can
     /// <summary>Whether it reads something that can be long, such as keys or events.</summary>
     public bool IsList => Call is { Operation: not null, IsReadOnly: true };
 
+    /// <summary>Whether it waits for events, which may never come.</summary>
+    public bool IsPoll => Call.Request is { HasEventsAfter: true };
+
     public CancellationToken Cancellation => cancellation;
 
     public Task<EntityReply> Given => given.Task;
@@ -35,7 +38,7 @@ internal sealed class PendingReply(OutgoingCall call, CallIdentity identity, Can
     /// <summary>What the code gets if there is no reply.</summary>
     public Exception? Failure { get; set; }
 
-    /// <summary>The <see cref="RunThread.OutsideEvents"/> when its failure arrived.</summary>
+    /// <summary>The <see cref="Waits.Timeouts"/> when its failure arrived.</summary>
     public int HeldSince { get; set; }
 
     /// <summary>Continues the code that awaits it.</summary>

@@ -94,6 +94,20 @@ internal sealed class TurnCalls : JournaledCalls
         turn.Changes.CutJournal(identity, Inspect(static journal => journal.Pages.Count));
     }
 
+    /// <summary>The turn was called off. Unless it has changed something, it must not be resumed.</summary>
+    /// <exception cref="ShardStoreException">The store has failed, or the shard has left.</exception>
+    public void ForgetIfHarmless()
+    {
+        End();
+        if (!hasMark || HasEffects || turn.Caller.HasLostShard)
+            return;
+        turn.Shard.Write(turn.Key, transaction =>
+        {
+            BegunMark.Remove(turn, transaction);
+            new WorkValues(transaction, turn.Type, turn.Key).CutJournal(identity, pages: 0);
+        });
+    }
+
     /// <summary>Makes the journal of a call that has failed last for ever. False: it is too large.</summary>
     public bool TryKeepJournal()
     {

@@ -32,13 +32,14 @@ internal sealed class UnmatchedSteps
         return step;
     }
 
+    /// <summary>The steps that call the same method of the same entity.</summary>
+    public LinkedList<JournalStep>? WithSubjectOf(ByteString sketch) =>
+        CallSketch.SubjectOf(sketch) is { } subject ? bySubject.GetValueOrDefault(subject) : null;
+
     /// <summary>Equal bytes are other arguments if an enum was renumbered.</summary>
     private JournalStep? FindByHash(CallIdentity call) => byHash.GetValueOrDefault(call.Hash)?.FirstOrDefault(
         step => step.Sketch.IsEmpty || call.HashedSketch.IsEmpty || CallSketch.Agree(step.Sketch, call.HashedSketch));
 
     private JournalStep? FindBySketch(CallIdentity call) => WithSubjectOf(call.Sketch)?.FirstOrDefault(
         step => CallSketch.Agree(step.Sketch, step.SortedSketch, call.Sketch, call.SortedSketch));
-
-    private LinkedList<JournalStep>? WithSubjectOf(ByteString sketch) =>
-        CallSketch.SubjectOf(sketch) is { } subject ? bySubject.GetValueOrDefault(subject) : null;
 }

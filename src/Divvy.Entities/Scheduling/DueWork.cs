@@ -29,7 +29,7 @@ internal sealed partial class DueWork(EntityContext context, OpenShard shard, Tu
                 return await DeliverAsync(own, value).ConfigureAwait(false);
             if (Read(value) is not { } stored || stored.DueMs is not { } dueMs)
                 return null;
-            if (dueMs > context.NowMs && kind != ValueKind.Begun)
+            if (dueMs > context.NowMs)
                 return dueMs;
             return await DoAsync(own, kind, value, stored).ConfigureAwait(false);
         }

@@ -29,13 +29,7 @@ internal abstract class WorkSource : ITurnSource
 
     public virtual Guid? EffectId => null;
 
-    public DateTimeOffset? DueAt => Message.Occurrence switch
-    {
-        { } replaced => TimerPolicy.InZone(new(replaced.DueTicks, TimeSpan.Zero), replaced.TimeZone),
-        null => Identity.DueAt is { } due ? TimerPolicy.InZone(due, TimeZone) : null,
-    };
-
-    public string? ReplacedTimer => Message.Occurrence?.Timer;
+    public DateTimeOffset? DueAt => Identity.DueAt is { } due ? TimerPolicy.InZone(due, TimeZone) : null;
 
     public long? Incarnation => State.Kind == WorkKind.Outcome ? Message.StartedIn : null;
 

@@ -27,7 +27,7 @@ public sealed record EntityTimer(string Name, string Method, DateTimeOffset DueA
         [
             .. from one in values
                where one.Value is not null
-               let timer = StoredTimer.Parser.ParseFrom(one.Value.Bytes)
+               let timer = StoredTimer.Parser.ParseFrom(one.Value.Bytes).Latest
                where !timer.IsJob
                let name = one.Key[prefix.Name.Length..]
                orderby TimerPolicy.DueOf(timer), timer.Message.Position

@@ -15,7 +15,8 @@ internal sealed class JobSource(EntityJob job, Invocation invocation) : ITurnSou
     public EntityReply? Begin(EntityTurn turn, scoped in ShardView view)
     {
         var stored = view.Ahead(turn.KeyOf(ValueKind.Timer, EntityJob.TimerName));
-        var timer = stored is null ? null : StoredTimer.Parser.ParseFrom(stored.Bytes);
+        var whole = stored is null ? null : StoredTimer.Parser.ParseFrom(stored.Bytes);
+        var timer = whole?.Latest;
         var schedule = CronSchedule.OfJob(job.Schedule, timer?.Schedule);
         var isOnSchedule = schedule.Equals(timer?.Schedule);
         if (isOnSchedule && invocation.Equals(timer!.Message.Invocation))
@@ -24,7 +25,7 @@ internal sealed class JobSource(EntityJob job, Invocation invocation) : ITurnSou
         {
             // Only its types have changed, so an occurrence that is half done keeps its journal and its identifiers.
             timer.Message.Invocation = invocation;
-            turn.Changes.SetDue(ValueKind.Timer, EntityJob.TimerName, timer, stored!.DueMs.GetValueOrDefault());
+            turn.Changes.SetDue(ValueKind.Timer, EntityJob.TimerName, whole!, stored!.DueMs.GetValueOrDefault());
             return new();
         }
 

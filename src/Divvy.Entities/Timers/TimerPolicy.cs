@@ -66,8 +66,8 @@ internal static class TimerPolicy
     /// <summary>The timer as it is after the occurrence that is due; null: it fires once.</summary>
     public static StoredTimer? Advance(StoredTimer timer, DateTimeOffset now)
     {
-        if (Next(timer, now) is not { } next)
-            return null;
+        if (Next(timer, now) is not { } next || (timer.Successor is not null && next.UtcTicks > timer.UntilTicks))
+            return timer.Successor;
         var following = new StoredTimer(timer) { DueTicks = next.UtcTicks, ShiftedTicks = 0 };
         following.Message.Attempts = 0;
         following.Message.Error = "";

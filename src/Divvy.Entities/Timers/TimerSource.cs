@@ -18,6 +18,9 @@ internal sealed class TimerSource(string name, StoredTimer? known = null) : Work
 
     public string Name => name;
 
+    /// <summary>The occurrence was due when its timer was replaced.</summary>
+    public bool IsReplaced => timer?.Successor is not null;
+
     /// <summary>The timer as it is after this occurrence; null: it has ended.</summary>
     public StoredTimer? Following { get; private set; }
 
@@ -100,7 +103,9 @@ internal sealed class TimerSource(string name, StoredTimer? known = null) : Work
 
         // Before the method, which may cancel or replace it.
         Advance(turn, now);
-        if (TimerPolicy.IsSkipped(timer, now) && !HasJournal(turn, view, name, timer))
+        // Version 0.4.0 continues a timer that was replaced.
+        var isOver = IsReplaced && TimerPolicy.DueOf(timer).UtcTicks > timer.UntilTicks;
+        if ((isOver || TimerPolicy.IsSkipped(timer, now)) && !HasJournal(turn, view, name, timer))
             return new();
         if (timer.Message.Attempts == 0)
             EntityTelemetry.Fires(turn, now - TimerPolicy.DueOf(timer));
@@ -116,7 +121,7 @@ internal sealed class TimerSource(string name, StoredTimer? known = null) : Work
     /// <summary>A failure has discarded the change that <see cref="Begin"/> has made.</summary>
     protected override void Remove(EntityTurn turn, EntityReply reply)
     {
-        if (reply.Outcome == Outcome.UnknownMethod && IsDropped(turn))
+        if (reply.Outcome == Outcome.UnknownMethod && IsDropped(turn) && !IsReplaced)
             turn.Changes.Delete(ValueKind.Timer, name);
         else if (!reply.IsDone)
             Advance(turn, turn.Context.Now);
@@ -136,7 +141,7 @@ internal sealed class TimerSource(string name, StoredTimer? known = null) : Work
         }
 
         // After the clock was set back, due times can repeat, but the identities of occurrences must not.
-        if (timer.ShiftedTicks > 0)
+        if (timer.ShiftedTicks > 0 && !ReferenceEquals(following, timer.Successor))
         {
             following.Message.Position = ValueNames.Position(turn.Context.Transport.Random.NextInt64());
             following.Cause = Cause;

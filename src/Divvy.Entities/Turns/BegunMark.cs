@@ -7,21 +7,20 @@ namespace Divvy.Entities;
 
 /// <summary>The value that says which turn of an entity has begun to change other entities, and what runs it again
 /// (E33 in docs/design/entities.md). It is stored with the turn's journal, and removed by its last commit.</summary>
-/// <remarks>Whatever turn finds the mark runs the interrupted one first. The mark is also due, so the interrupted turn
-/// finishes even if no other one comes.</remarks>
+/// <remarks>Whatever turn finds the mark runs the interrupted one first. The mark is also due, so the next owner's first
+/// scan finishes that turn even if no other one comes.</remarks>
 internal static class BegunMark
 {
     /// <summary>For how long an outage can last without the loss of an interrupted call.</summary>
     public static readonly TimeSpan Life = TimeSpan.FromDays(7);
+
+    public static readonly string Word = ValueKinds.WordOf(ValueKind.Begun);
 
     /// <summary>Further parts are left to expire.</summary>
     private const int MaxRemovedParts = 8;
 
     /// <summary>More than the rest of the mark needs.</summary>
     private const int Framing = 512;
-
-    /// <summary>It is beyond the scheduler's window, so a turn that is not interrupted causes no work there.</summary>
-    private static readonly TimeSpan dueAfter = TimeSpan.FromSeconds(25);
 
     public static StateKey KeyOf(EntityTurn turn) => turn.KeyOf(ValueKind.Begun);
 
@@ -42,8 +41,9 @@ internal static class BegunMark
                 values.Add((KeyOfPart(turn, mark.Parts++), new(part, context.ExpiryAfter(Life, turn.Key))));
         }
 
-        var dueMs = context.NowMs + (long)dueAfter.TotalMilliseconds;
-        values.Add((KeyOf(turn), StoredValue.Due(mark.ToByteArray(), dueMs)));
+        if (turn is { HasDraft: true, StartState: { } draft })
+            values.Add((turn.KeyOf(ValueKind.Draft), new(draft, context.ExpiryAfter(Life, turn.Key))));
+        values.Add((KeyOf(turn), StoredValue.Due(mark.ToByteArray(), DueTimes.AtOnce(context.NowMs))));
         return values;
     }
 

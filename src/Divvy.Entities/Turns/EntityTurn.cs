@@ -102,7 +102,7 @@ public sealed class EntityTurn
 
     internal bool HasTimedOut { get; set; }
 
-    /// <summary>It only reads, but has to store the draft of a new state.</summary>
+    /// <summary>It starts from the draft of a new state, which it may have to store.</summary>
     internal bool HasDraft { get; set; }
 
     /// <summary>Another version has marked the entity for expiry, and would not see that this one uses it.</summary>
@@ -266,19 +266,10 @@ public sealed class EntityTurn
         Changes.Send(new() { Receiver = receiver, Message = message });
     }
 
-    /// <summary>An occurrence of a replaced timer counts as earlier than its replacement, so it cannot change that.
-    /// </summary>
-    internal void CancelTimer(string name)
-    {
-        if (MayWrite && Source.ReplacedTimer == name)
-            return;
-        Changes.CancelTimer(name);
-    }
-
-    /// <inheritdoc cref="CancelTimer"/>
     internal void StartTimer(string name, StoredTimer timer)
     {
-        if (Source.ReplacedTimer == name)
+        // An occurrence of a replaced timer counts as earlier than the replacement, which overrides its renewal.
+        if (Source is TimerSource { IsReplaced: true } firing && firing.Name == name)
             return;
         timer.Cause = CauseOf($"timer/{timer.Message.Invocation.Method}/{name}");
         timer.OriginTicks = TimerPolicy.OriginOf(timer);
@@ -348,6 +339,8 @@ public sealed class EntityTurn
         ThrowIfTimedOut();
         if (Volatile.Read(ref hasMethodEnded))
             return await call.SendAfterRunAsync($"{this}", cancellationToken).ConfigureAwait(false);
+        // A caller that has cancelled while a call was in flight can call the turn off if that has changed nothing.
+        cancellation?.CancelIfCalledOff();
         call = call.InEra(Context.Transport, Shard.Era);
         if (call.Operation is null)
         {
@@ -375,6 +368,9 @@ public sealed class EntityTurn
     {
         await FlushAsync().ConfigureAwait(false);
         ThrowIfTimedOut();
+        // The next run would meet no cancellation, so it would not repeat a reaction to it.
+        if (Caller.HasLostShard || cancellation?.WasCalledOff == true)
+            throw new OperationCanceledException($"{this} was called off, and must make no more calls.");
     }
 
     /// <inheritdoc cref="JournaledCalls.SendRemainingAsync"/>

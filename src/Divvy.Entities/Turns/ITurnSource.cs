@@ -55,9 +55,6 @@ internal interface ITurnSource
     /// <summary>The journal that an earlier version has left with the caller; empty: there is none.</summary>
     ByteString CallersJournal => ByteString.Empty;
 
-    /// <summary>The timer whose occurrence it stands for, if that timer has been replaced since.</summary>
-    string? ReplacedTimer => null;
-
     /// <summary>Whether later turns of its lane may have run before it.</summary>
     bool HasLeftLane => false;
 

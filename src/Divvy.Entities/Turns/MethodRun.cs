@@ -135,7 +135,8 @@ internal sealed class MethodRun(EntityTurn turn, Activation activation, StoredVa
             turn.Leave();
             turn.Thread.End();
             var elapsed = turn.Shard.Time.GetElapsedTime(start);
-            activation.LastDuration = elapsed;
+            // The retry that waits for a resumed turn needs only its receipt.
+            activation.LastDuration = turn.IsResumed ? TimeSpan.Zero : elapsed;
             activation.LastWasCall = turn.Source.IsCall;
             EntityTelemetry.End(span, turn, reply, thrown, elapsed);
         }
@@ -170,7 +171,7 @@ internal sealed class MethodRun(EntityTurn turn, Activation activation, StoredVa
             filtered = FilteredCall.IsNeeded(turn) ? new(turn, entity) : null;
             await (filtered is null ? Method.Invoke(entity, turn) : new(filtered.RunAsync())).ConfigureAwait(true);
             if (turn.Collections is { } collections)
-                await turn.Thread.Follow(collections.CompleteAsync()).ConfigureAwait(true);
+                await collections.CompleteAsync().ConfigureAwait(true);
         }
         finally
         {
@@ -210,7 +211,11 @@ internal sealed class MethodRun(EntityTurn turn, Activation activation, StoredVa
         turn.Leave();
         objects.Discard();
         if (turn.IsCalledOff)
+        {
+            turn.Calls?.ForgetIfHarmless();
             throw new OperationCanceledException("The turn was called off.", thrown, turn.Caller.Token);
+        }
+
         if (turn.HasTimedOut || turn.WasCancelled)
             turn.Calls?.StopIfStalled();
         var stopped = turn.Stopped ?? turn.Calls?.Stopped ?? turn.Collections?.Stopped as ShardStoreException;
@@ -224,6 +229,9 @@ internal sealed class MethodRun(EntityTurn turn, Activation activation, StoredVa
             || failure is EntityException { Reply: { IsReplayed: true, Outcome: Outcome.MethodFailed } };
         if (reply.Outcome == Outcome.MethodFailed)
             Method.Failures.Classify(failure, reply, turn.Context.Serializer, turn.Context.MaxExceptionBytes);
+        // A final exception says that the work is over, which would hide what an earlier run has changed.
+        if (reply.IsFinal && turn.Calls?.FindMissingCall() is { } missing)
+            reply = new(EntityReply.Unknown($"{missing} This run has thrown {reply.Cause}")) { IsFinal = true };
         if (filtered?.IsDenial(failure) == true)
             reply.Outcome = Outcome.Forbidden;
         // A declared exception is an expected outcome.

@@ -17,7 +17,7 @@ internal sealed class Resumption(EntityContext context, OpenShard shard, TurnRun
         if (finder.Caller.Shard is null)
         {
             // A move waits only for requests, and the scheduler sends one.
-            shard.Worker!.NoteDue(BegunMark.KeyOf(finder), 0);
+            ((EntityShard)shard.Worker!).Scheduler.Add(BegunMark.KeyOf(finder), 0);
             throw new ShardStoreException(ShardStoreFailure.Unavailable, "The entity has an interrupted turn.");
         }
 

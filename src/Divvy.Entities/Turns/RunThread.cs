@@ -18,14 +18,23 @@ internal sealed class RunThread : SynchronizationContext, IThreadPoolWorkItem
     private readonly Lock gate = new();
     private readonly TimeProvider time;
     private Queue<Piece>? pieces;
-    private Queue<Action>? loaded;
+    private Queue<(Task Load, Action Give)>? loads;
     private Queue<(Thread Thread, TaskCompletionSource Signal)>? returning;
     private SleepWatch? watch;
     private Thread? holder;
     private int steps;
     private int piecesSinceReply;
-    private int loads;
     private int outsideEvents;
+    private int timeouts;
+    private int sleeps;
+    private Action? whenQuiet;
+
+    /// <summary>The code has blocked while it got a reply, so it gets the others without the place.</summary>
+    private bool blocksUnreported;
+
+    /// <summary>The code has blocked while it held a lock, so a wait for a lock gives up the place too.</summary>
+    private bool blocksInLocks;
+
     private bool mayHaveReply;
     private bool isScheduled;
 
@@ -47,12 +56,16 @@ internal sealed class RunThread : SynchronizationContext, IThreadPoolWorkItem
     /// <summary>Returns the action that gives the code its next reply; null: there is none.</summary>
     public Func<Action?>? TakeReply { get; set; }
 
-    /// <summary>How often the code has continued for another reason than a reply, such as a timer.</summary>
-    public int OutsideEvents => Volatile.Read(ref outsideEvents);
+    public Waits Waits => new(Volatile.Read(ref outsideEvents), Volatile.Read(ref timeouts));
 
     private bool IsHolder => holder == Thread.CurrentThread;
 
-    private bool HasWork => pieces?.Count > 0 || loaded?.Count > 0 || (mayHaveReply && loads == 0);
+    /// <summary>Whether the current code flows from that of the run. A timer's callback does not.</summary>
+    private bool IsOwnFlow => (EntityTurn.Current?.Thread ?? KeyedRequest.Handler?.Thread) == this;
+
+    private bool IsLoading => loads?.Count > 0;
+
+    private bool HasWork => pieces?.Count > 0 || (IsLoading ? loads!.Peek().Load.IsCompleted : mayHaveReply);
 
     /// <summary>Takes the place for the first piece. Call <see cref="Exit"/> on the same thread afterwards.</summary>
     public bool TryEnter() => Interlocked.CompareExchange(ref holder, Thread.CurrentThread, null) is null;
@@ -99,6 +112,24 @@ internal sealed class RunThread : SynchronizationContext, IThreadPoolWorkItem
             Interlocked.Increment(ref outsideEvents);
     }
 
+    /// <summary>The code has stopped waiting for a call.</summary>
+    public void NoteTimeout()
+    {
+        Interlocked.Increment(ref outsideEvents);
+        Interlocked.Increment(ref timeouts);
+    }
+
+    /// <summary>Runs an action once the code has done nothing for a moment. A library that awaits the code's callback
+    /// continues through the thread pool, which the runtime does not report.</summary>
+    public void CallWhenQuiet(Action action)
+    {
+        lock (gate)
+        {
+            whenQuiet = action;
+            Watch();
+        }
+    }
+
     /// <summary><see cref="TakeReply"/> may have a reply now.</summary>
     public void Wake()
     {
@@ -109,14 +140,17 @@ internal sealed class RunThread : SynchronizationContext, IThreadPoolWorkItem
         }
     }
 
-    /// <summary>Gives no reply while the code waits for the entity's own values, which another run may have in memory.
-    /// </summary>
-    public ValueTask<T> Follow<T>(ValueTask<T> load)
+    /// <summary>Gives the result of reading the entity's own values like a reply, and before any other. Another run may
+    /// have them in memory, and must continue in the same order.</summary>
+    public ValueTask<T> Follow<T>(Task<T> load)
     {
-        if (load.IsCompleted)
-            return load;
         var given = new TaskCompletionSource<T>();
-        _ = FollowAsync(load.AsTask(), given);
+        lock (gate)
+            (loads ??= []).Enqueue((load, () => given.SetFromTask(load)));
+        if (load.IsCompleted)
+            Wake();
+        else
+            load.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(Wake);
         return new(given.Task);
     }
 
@@ -136,7 +170,8 @@ internal sealed class RunThread : SynchronizationContext, IThreadPoolWorkItem
         var piece = new Piece(d, state, ExecutionContext.Capture());
         lock (gate)
         {
-            if (hasEnded)
+            // A background task that yields inside SuppressFlow belongs to no run.
+            if (hasEnded || (piece.Context is null && IsHolder && !isGiving))
             {
                 ThreadPool.UnsafeQueueUserWorkItem(static late => late.Run(), piece, preferLocal: false);
                 return;
@@ -146,6 +181,8 @@ internal sealed class RunThread : SynchronizationContext, IThreadPoolWorkItem
             if (IsHolder)
                 return;
             Interlocked.Increment(ref outsideEvents);
+            if (!IsOwnFlow)
+                Interlocked.Increment(ref timeouts);
             Schedule();
         }
     }
@@ -157,12 +194,13 @@ internal sealed class RunThread : SynchronizationContext, IThreadPoolWorkItem
         {
             if (!IsHolder)
                 return WaitHelper(waitHandles, waitAll, millisecondsTimeout);
-            if (LockWaits.IsCurrent())
+            if (!blocksInLocks && LockWaits.IsCurrent())
             {
                 var keptMs = LockWaits.KeepsPlaceFor(millisecondsTimeout);
                 var result = WaitHelper(waitHandles, waitAll, keptMs);
                 if (result != WaitHandle.WaitTimeout || keptMs == millisecondsTimeout)
                     return result;
+                blocksInLocks = true;
             }
 
             return WaitWithoutPlace(waitHandles, waitAll, millisecondsTimeout);
@@ -201,7 +239,6 @@ internal sealed class RunThread : SynchronizationContext, IThreadPoolWorkItem
     private bool RunNext()
     {
         Piece? piece = null;
-        Action? give = null;
         lock (gate)
         {
             if (!IsHolder || returning?.Count > 0 || !HasWork)
@@ -209,7 +246,7 @@ internal sealed class RunThread : SynchronizationContext, IThreadPoolWorkItem
             steps++;
             if (pieces?.Count > 0 && piecesSinceReply++ < MaxPiecesPerReply)
                 piece = pieces.Dequeue();
-            else if (loaded?.TryDequeue(out give) != true && loads == 0)
+            else if (!IsLoading)
                 mayHaveReply = false;
             isGiving = piece is null;
             if (isGiving)
@@ -221,16 +258,27 @@ internal sealed class RunThread : SynchronizationContext, IThreadPoolWorkItem
             SetSynchronizationContext(hasEnded ? null : this);
             next.Run();
         }
-        else if ((give ?? FindReply()) is { } reply)
+        else if (FindReply() is { } reply)
         {
             Wake();
+            if (blocksUnreported)
+                Exit();
             reply();
         }
 
         return true;
     }
 
-    private Action? FindReply() => Volatile.Read(ref loads) == 0 ? TakeReply?.Invoke() : null;
+    private Action? FindReply()
+    {
+        lock (gate)
+        {
+            if (IsLoading)
+                return loads!.Peek().Load.IsCompleted ? loads.Dequeue().Give : null;
+        }
+
+        return TakeReply?.Invoke();
+    }
 
     private int WaitWithoutPlace(IntPtr[] waitHandles, bool waitAll, int millisecondsTimeout)
     {
@@ -283,8 +331,7 @@ internal sealed class RunThread : SynchronizationContext, IThreadPoolWorkItem
     {
         if (holder is not null)
         {
-            if (!hasEnded)
-                (watch ??= new(time, Inspect)).Start(steps);
+            Watch();
             return;
         }
 
@@ -297,44 +344,36 @@ internal sealed class RunThread : SynchronizationContext, IThreadPoolWorkItem
             Outer.Post(static self => ((IThreadPoolWorkItem)self!).Execute(), this);
     }
 
-    /// <summary>Keeps code alive that waits in a way which the runtime does not report.</summary>
+    private void Watch()
+    {
+        if (!hasEnded)
+            (watch ??= new(time, Inspect)).Start(steps);
+    }
+
+    /// <summary>Looks after code that waits or continues in a way which the runtime does not report.</summary>
     private void Inspect(int stepsBefore)
     {
+        Action? quiet = null;
+        var isPolling = false;
         lock (gate)
         {
             watch!.NoteFired();
-            if (holder is null || hasEnded)
-                return;
-            Schedule();
-            if (steps != stepsBefore || !SleepWatch.IsAsleep(holder))
-                return;
-            if (isGiving)
-            {
+            var isAsleep = steps == stepsBefore && holder is not null && SleepWatch.IsAsleep(holder);
+            sleeps = isAsleep ? sleeps + 1 : 0;
+            if (isAsleep || (steps == stepsBefore && holder is null))
+                quiet = Interlocked.Exchange(ref whenQuiet, null);
+            blocksUnreported |= isAsleep && isGiving;
+            if (isAsleep && (isGiving || sleeps > SleepWatch.MaxSleeps))
                 Release();
-                return;
-            }
+            else
+                isPolling = isAsleep;
+            if (holder is not null || whenQuiet is not null)
+                Watch();
         }
 
-        while ((TakeLoaded() ?? FindReply()) is { } reply)
+        quiet?.Invoke();
+        while (isPolling && FindReply() is { } reply)
             reply();
-    }
-
-    private Action? TakeLoaded()
-    {
-        lock (gate)
-            return loaded?.Count > 0 ? loaded.Dequeue() : null;
-    }
-
-    private async Task FollowAsync<T>(Task<T> load, TaskCompletionSource<T> given)
-    {
-        Interlocked.Increment(ref loads);
-        await ((Task)load).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        lock (gate)
-        {
-            (loaded ??= []).Enqueue(() => given.SetFromTask(load));
-            Interlocked.Decrement(ref loads);
-            Schedule();
-        }
     }
 
     private readonly record struct Piece(SendOrPostCallback Callback, object? State, ExecutionContext? Context)

@@ -1,6 +1,6 @@
 namespace Divvy.Entities;
 
-/// <summary>Has a <see cref="RunThread"/> look at a holder for which others wait. Guarded by that thread's lock.
+/// <summary>Has a <see cref="RunThread"/> look at its code again after a moment. Guarded by that thread's lock.
 /// </summary>
 /// <remarks>The runtime reports no <c>Thread.Sleep</c>, and no wait after <c>ConfigureAwait(false)</c>. Code that waits
 /// for a reply in one of these ways would never get it.</remarks>
@@ -8,6 +8,9 @@ namespace Divvy.Entities;
 /// <param name="inspect">Gets the number that <see cref="Start"/> has got.</param>
 internal sealed class SleepWatch(TimeProvider time, Action<int> inspect) : IDisposable
 {
+    /// <summary>A piece that sleeps for more periods loses its place, because it may wait for another piece.</summary>
+    public const int MaxSleeps = 40;
+
     private static readonly TimeSpan period = TimeSpan.FromMilliseconds(25);
 
     private ITimer? timer;

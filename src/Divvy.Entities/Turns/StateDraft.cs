@@ -6,7 +6,8 @@ namespace Divvy.Entities;
 /// <summary>Keeps a new state with random or time-based default values the same between reads and the first write.
 /// </summary>
 /// <remarks>A read must not create an entity, or requests for unknown keys would fill the store. So the first read
-/// stores a draft that is not listed and expires, and the first write turns it into the state.</remarks>
+/// stores a draft that is not listed and expires, and the first write turns it into the state. A turn that calls
+/// other entities stores the draft too, for its next run.</remarks>
 internal static class StateDraft
 {
     private static readonly TimeSpan lastsAfterRead = TimeSpan.FromDays(1);
@@ -58,10 +59,11 @@ internal static class StateDraft
 
     private static StoredValue? Take(EntityTurn turn)
     {
+        if (turn.IsOfFormerIncarnation)
+            return null;
+        turn.HasDraft = true;
+        turn.Changes.Delete(ValueKind.Draft, "");
         using var view = turn.Shard.View();
-        var draft = turn.IsOfFormerIncarnation ? null : view.Ahead(turn.KeyOf(ValueKind.Draft));
-        if (draft is not null)
-            turn.Changes.Delete(ValueKind.Draft, "");
-        return draft;
+        return view.Ahead(turn.KeyOf(ValueKind.Draft));
     }
 }

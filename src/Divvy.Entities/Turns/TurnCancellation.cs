@@ -23,6 +23,14 @@ internal sealed class TurnCancellation : IDisposable
     /// <summary>The token was cancelled because nobody wants the result.</summary>
     public bool WasCalledOff { get; private set; }
 
+    public void CancelIfCalledOff()
+    {
+        if (WasCalledOff || !turn.IsCalledOff)
+            return;
+        WasCalledOff = true;
+        source.CancelSafely(turn.Context.Log);
+    }
+
     /// <summary>Stops following the caller, whose token may be reused, but lets the timeout still cancel the method.
     /// </summary>
     public void Detach()
@@ -37,12 +45,5 @@ internal sealed class TurnCancellation : IDisposable
         source.Dispose();
     }
 
-    private static void CancelIfCalledOff(object? state)
-    {
-        var self = (TurnCancellation)state!;
-        if (!self.turn.IsCalledOff)
-            return;
-        self.WasCalledOff = true;
-        self.source.CancelSafely(self.turn.Context.Log);
-    }
+    private static void CancelIfCalledOff(object? state) => ((TurnCancellation)state!).CancelIfCalledOff();
 }

@@ -26,14 +26,22 @@ public sealed class Biller(Script script, EntityClient entities) : Entity<List<s
     public async Task SubscribeSlowly(string plan, int hours)
     {
         await script.RunAsync("subscribing", default);
-        Subscribe(plan, hours);
+        if (hours > 0)
+            Subscribe(plan, hours);
+        else
+            Schedule<Biller>("timer", TimeSpan.FromHours(1)).Bill(plan, 0);
     }
+
+    [Throws<FormatException>]
+    public Task PayUnlessClosed() => State.Contains("closed") ? throw new FormatException() : Pay("", default);
 
     public void Bill(string plan, int renewal)
     {
         State.Add(renewal == 0 ? plan : $"{plan} {renewal}");
-        if (DueAt is null)
-            throw new InvalidOperationException("An occurrence has a due time.");
+        if (script.Steps.ContainsKey(plan))
+            script.RunAsync(plan, default).Wait();
+        if (plan == "last")
+            CancelTimer("timer");
         if (renewal > 0)
             Schedule<Biller>("timer", Hourly(1)).Bill(plan, renewal + 1);
     }
@@ -47,6 +55,9 @@ public sealed class Biller(Script script, EntityClient entities) : Entity<List<s
     public void Add(string item) => State.Add(item);
 
     public bool TryTake(string item) => State.Remove(item);
+
+    [Throws<FormatException>]
+    public void Decline() => throw new FormatException(Key);
 
     public Guid ShowId() => TurnId;
 

@@ -45,7 +45,9 @@ internal readonly record struct StoredWork(WorkState State, TurnIdentity? Turn =
     public static StoredWork OfParked(Parked parked)
     {
         var state = WorkState.OfParked(parked);
-        var isOwn = state.Kind is WorkKind.Effect or WorkKind.Outcome;
+        // An occurrence has an incarnation only if it is half done.
+        var isOwn = state.Kind is WorkKind.Effect or WorkKind.Outcome
+            || (state.Kind == WorkKind.Timer && parked.Message.Incarnation > 0);
         return new(state, TurnIdentity.Of(parked), isOwn ? parked.Message.StartedIn : null);
     }
 

@@ -32,14 +32,37 @@ public sealed class EndedTimerTests
         await using var world = await World.StartAsync();
         await EndHalfDoneAsync(world, end, hasHandler: false);
         (await world.ValuesAsync("k", ValueKind.Timer, nameof(Biller))).Count.ShouldBe(end == "replace" ? 1 : 0);
-        await world.Biller("k").CancelAsync();
-        await world.Biller("k").DeleteAsync();
 
         await world.RetryParkedAsync("k", nameof(Biller));
 
-        (await world.Biller("k").ItemsAsync()).ShouldBe(["paid"]);
+        (await world.Biller("k").ItemsAsync()).ShouldBe(end == "delete" ? [] : ["paid"]);
+        world.Script.RunsOf("paid").ShouldBe(2);
         (await world["wallet"].ItemsAsync()).ShouldBe(["pay"]);
         (await world.ValuesAsync("k", ValueKind.Run, nameof(Biller))).ShouldBeEmpty();
+    }
+
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(1, true)]
+    [InlineData(10, false)]
+    [InlineData(10, true)]
+    public async Task HalfDoneOccurrence_ThatRenewsItsTimerInAnOperatorsRetry_DoesNotUndoItsEnd(int attempts, bool isDeleted)
+    {
+        await using var world = await World.StartAsync(options: options => options.MaxAttempts = attempts);
+        var entity = world.Biller("k");
+        world.Script.Fail("paid");
+        await entity.StartRenewingAsync();
+        await world.Cluster.WaitForEntitiesAsync();
+        await (isDeleted ? entity.DeleteAsync() : entity.CancelAsync());
+        await world.RetryParkedAsync("k", nameof(Biller));
+        world.Script.Steps.Clear();
+
+        await world.RetryParkedAsync("k", nameof(Biller));
+
+        (await entity.ItemsAsync()).ShouldBe(isDeleted ? [] : ["paid"]);
+        (await world.ValuesAsync("k", ValueKind.Timer, nameof(Biller))).ShouldBeEmpty();
+        (await world.ValuesAsync("k", ValueKind.Parked, nameof(Biller))).ShouldBeEmpty();
+        (await world["wallet"].ItemsAsync()).ShouldBe(["pay"]);
     }
 
     [Fact]

@@ -25,8 +25,8 @@ internal sealed class DroppedWork(EntityContext context, ShardTransaction transa
             return false;
         var call = work.OnFailure.ToMessage(DescribeFailure().ToBytes(), work);
         call.DropCommand = command;
-        // A timer ends with its incarnation, so it does not store one.
-        if (kind == WorkKind.Timer)
+        // A timer ends with its incarnation, so it stores one only if it is half done.
+        if (kind == WorkKind.Timer && work.Incarnation == 0)
             call.Incarnation = Incarnations.Read(transaction.Find(Incarnations.KeyOf(entity)));
         if (!context.CanStore(call))
             throw NoRoom($"has {call.CalculateSize()} bytes, more than MaxValueBytes and MaxMessageBytes allow");

@@ -22,6 +22,8 @@ internal sealed class RetrySource(string id, Invocation? loaded) : WorkSource
 
     public override string? Trace => null;
 
+    public override bool IsTimerGone => parked.IsTimerGone;
+
     public override Guid? EffectId => parked.EffectId;
 
     protected override Message Message => parked.Message;

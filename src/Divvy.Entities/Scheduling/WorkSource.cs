@@ -31,7 +31,15 @@ internal abstract class WorkSource : ITurnSource
 
     public DateTimeOffset? DueAt => Identity.DueAt is { } due ? TimerPolicy.InZone(due, TimeZone) : null;
 
-    public long? Incarnation => State.Kind == WorkKind.Outcome ? Message.StartedIn : null;
+    public long? Incarnation => State.Kind switch
+    {
+        WorkKind.Outcome => Message.StartedIn,
+        WorkKind.Timer when Message.Incarnation > 0 => Message.Incarnation,
+        _ => null,
+    };
+
+    /// <summary>It is an occurrence of a timer that has been replaced or cancelled since.</summary>
+    public virtual bool IsTimerGone => false;
 
     public string Origin => ParkedAs.Origin;
 
@@ -74,7 +82,7 @@ internal abstract class WorkSource : ITurnSource
         {
             if (!HasLeftLane)
                 turn.Calls?.LeaveLane();
-            Park(turn, next.Message);
+            Park(turn, next.Message, isHalfDone: turn.Calls?.HasEffects == true);
         }
     }
 
@@ -98,7 +106,7 @@ internal abstract class WorkSource : ITurnSource
         turn.Changes.Send(new() { Receiver = SenderOf(turn), Message = call });
     }
 
-    protected void Park(EntityTurn turn, Message failed)
+    protected void Park(EntityTurn turn, Message failed, bool isHalfDone)
     {
         var (id, origin) = ParkedAs;
         var parked = new Parked
@@ -111,7 +119,11 @@ internal abstract class WorkSource : ITurnSource
             IsJournaled = State.Phase != WorkPhase.Restarted || HasLeftLane,
             Sender = State.HasFailureHandler ? SenderOf(turn) : null,
             TimeZone = TimeZone,
+            IsTimerGone = IsTimerGone,
         };
+        // Such an occurrence outlives a deletion, and must not bring its entity back.
+        if (isHalfDone && State.Kind == WorkKind.Timer)
+            parked.Message.Incarnation = turn.Incarnation;
         turn.Changes.Set(ValueKind.Parked, id, parked, 0);
         EntityTelemetry.Parks(turn.Context, new() { Type = turn.Type, Key = turn.Key }, id, failed);
     }

@@ -8,18 +8,18 @@ namespace Divvy.Entities;
 /// <summary>A timer that may be due (E7 in docs/design/entities.md). The stored timer alone decides, once the turn has
 /// begun. So a firing that was queued before the timer was cancelled, replaced or fired has no effect.</summary>
 /// <param name="name">Its name.</param>
-/// <param name="known">The timer, if the source is not that of a turn.</param>
+/// <param name="known">The timer, if a turn ends it. The source is then not that of a turn.</param>
 internal sealed class TimerSource(string name, StoredTimer? known = null) : WorkSource
 {
     /// <summary>What operators see as the type of the failure.</summary>
     private const string HalfDoneCause = "HalfDone";
 
+    private readonly bool isEnded = known is not null;
     private StoredTimer timer = known!;
 
     public string Name => name;
 
-    /// <summary>The occurrence was due when its timer was replaced.</summary>
-    public bool IsReplaced => timer?.Successor is not null;
+    public override bool IsTimerGone => isEnded || IsReplaced;
 
     /// <summary>The timer as it is after this occurrence; null: it has ended.</summary>
     public StoredTimer? Following { get; private set; }
@@ -44,6 +44,9 @@ internal sealed class TimerSource(string name, StoredTimer? known = null) : Work
 
     protected override (string Id, string Origin) ParkedAs =>
         (Parked.IdOf(Identity.Id), timer.Schedule is null ? $"timer {name}" : $"timer {name}, due {DueAt:u}");
+
+    /// <summary>The occurrence was due when its timer was replaced.</summary>
+    private bool IsReplaced => timer.Successor is not null;
 
     /// <summary>Whether the occurrence that is due is half done.</summary>
     public static bool HasJournal(EntityTurn turn, scoped in ShardView view, string name, StoredTimer timer)
@@ -79,7 +82,7 @@ internal sealed class TimerSource(string name, StoredTimer? known = null) : Work
 
         TurnCalls.LeaveLane(turn, Identity);
         turn.Changes.HasParked = true;
-        Park(turn, failed);
+        Park(turn, failed, isHalfDone: true);
     }
 
     public override EntityReply? Begin(EntityTurn turn, scoped in ShardView view)

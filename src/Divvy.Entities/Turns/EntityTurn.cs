@@ -268,8 +268,8 @@ public sealed class EntityTurn
 
     internal void StartTimer(string name, StoredTimer timer)
     {
-        // An occurrence of a replaced timer counts as earlier than the replacement, which overrides its renewal.
-        if (Source is TimerSource { IsReplaced: true } firing && firing.Name == name)
+        // An occurrence counts as earlier than the end of its timer, which overrides its renewal.
+        if (Source is WorkSource { IsTimerGone: true } && Source.Identity.TimerName == name)
             return;
         timer.Cause = CauseOf($"timer/{timer.Message.Invocation.Method}/{name}");
         timer.OriginTicks = TimerPolicy.OriginOf(timer);

@@ -12,6 +12,14 @@ public sealed class Biller(Script script, EntityClient entities) : Entity<List<s
         State.Add("paid");
     }
 
+    public void StartRenewing() => Schedule<Biller>("timer", TimeSpan.Zero).PayAndRenew();
+
+    public async Task PayAndRenew()
+    {
+        await Pay("", default);
+        Schedule<Biller>("timer", TimeSpan.FromDays(1)).PayAndRenew();
+    }
+
     public void Order(string to) => Send<Biller>(to).Pay("");
 
     public void PayIn(TimeSpan delay, bool hasHandler) => WithHandler(Schedule<Biller>("timer", delay), hasHandler).Pay("");

@@ -55,6 +55,11 @@ internal readonly struct WorkValues(ShardTransaction transaction, string type, s
             case WorkStep.Stop:
                 Stop(value, stored, work.State.Phase);
                 return true;
+            case WorkStep.Keep when command == WorkInput.Cancel && state is { Kind: WorkKind.Timer, IsHalfDone: true }:
+                var parked = Parked.Parser.ParseFrom(stored.Memory.Span);
+                if (!parked.IsTimerGone)
+                    transaction.Store(value, new(new Parked(parked) { IsTimerGone = true }.ToByteArray(), 0));
+                return false;
             default:
                 return false;
         }

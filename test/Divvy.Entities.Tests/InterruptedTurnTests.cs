@@ -129,6 +129,20 @@ public sealed class InterruptedTurnTests
     }
 
     [Fact]
+    public async Task Call_ThatFindsNoRoomWhenItIsResumed_StillComesFirst()
+    {
+        await using var world = await World.StartAsync(3);
+        await InterruptAsync(world, "call", () => PauseWork(world));
+        world.Script.Steps["paid"] = _ => Task.Run(() => world.Cluster.FailNextWrite(ShardStoreFailure.Full), CancellationToken.None);
+
+        (await Should.ThrowAsync<EntityException>(world.Biller("k").PayAsync(""))).Failure.ShouldBe(EntityFailure.Full);
+        world.Script.Steps.Clear();
+        await world.Biller("k").PayAsync("");
+
+        (await world["wallet"].ItemsAsync()).ShouldBe(["pay"]);
+    }
+
+    [Fact]
     public async Task Call_WhoseFailureFindsNoRoom_MayHaveRun()
     {
         await using var world = await World.StartAsync(1);

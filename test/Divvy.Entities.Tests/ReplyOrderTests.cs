@@ -83,36 +83,75 @@ public sealed class ReplyOrderTests
     }
 
     [Fact]
-    public async Task Failure_ThatWasHeldUntilATimeoutOfTheCode_IsFinal()
+    public async Task Failure_ThatWasRefundedUnderATimeout_IsReplayedAtOnce()
+    {
+        await using var world = await World.StartAsync(options: options => options.MaxAttempts = 3);
+        world.Script.Fail("ship");
+        List<Type> caught = [];
+        world.Programs["ship"] = async run =>
+        {
+            try
+            {
+                return $"{await run["a"].AppendAsync("ship").WaitAsync(Eventually.Patience)}";
+            }
+            catch (Exception failure)
+            {
+                caught.Add(failure.GetType());
+                await run["wallet"].AppendAsync("refund");
+                throw;
+            }
+        };
+
+        await RunTwiceAsync(world, "ship");
+
+        caught.ShouldBe([typeof(EntityException), typeof(EntityException)]);
+        (await world["a"].ItemsAsync()).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task Failure_BesideOneThatWasRefunded_IsTriedAgain()
+    {
+        await using var world = await World.StartAsync();
+        world.Script.Fail("reserve");
+        world.Script.Fail("mail");
+        world.Programs["buy"] = async run =>
+        {
+            var mailing = run["mail"].AppendAsync("mail");
+            await Task.WhenAny(run["stock"].AppendAsync("reserve"));
+            // The first run refunds after both failures.
+            if (world.Script.RunsOf("refund") == 0)
+                await Task.WhenAny(mailing);
+            await run["wallet"].AppendAsync("refund");
+            return $"{await mailing}";
+        };
+
+        await RunTwiceAsync(world, "buy");
+
+        (await world.Scripted("k").ResultsAsync()).ShouldBe(["1"]);
+        (await world["stock"].ItemsAsync()).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task Failure_ThatHasWonARace_WinsItInTheRetry()
     {
         await using var world = await World.StartAsync();
         var slow = world.Script.Hold("slow");
-        var timeout = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        TurnCalls calls = null!;
-        world.Script.Fail("ship");
-        world.Programs["ship"] = async run =>
+        world.Script.Fail("check");
+        world.Programs["race"] = async run =>
         {
-            var other = run["b"].AppendAsync("slow");
-            var shipping = run["a"].AppendAsync("ship");
-            calls = EntityTurn.Current!.Calls!;
-            await Task.WhenAny(shipping, timeout.Task);
-            await run["wallet"].AppendAsync("refund");
-            await other;
-            await Task.WhenAny(shipping);
+            var check = run["a"].AppendAsync("check");
+            var quote = run["b"].AppendAsync("slow");
+            var isRejected = await Task.WhenAny(check, quote) == check;
+            slow.TrySetResult();
+            await quote;
+            await run["wallet"].AppendAsync($"{isRejected}");
             await world.Script.RunAsync("end", default);
-            return $"{shipping.Status}";
+            return $"{isRejected}";
         };
 
-        await RunTwiceAsync(world, "ship", async () =>
-        {
-            await Eventually.Until(() => world.Script.RunsOf("ship") == 1 && calls?.InFlight == 1, "the failure");
-            timeout.SetResult();
-            await world.EnteredAsync("refund");
-            slow.SetResult();
-        });
+        await RunTwiceAsync(world, "race");
 
-        (await world.Scripted("k").ResultsAsync()).ShouldBe(["Faulted"]);
-        (await world["a"].ItemsAsync()).ShouldBeEmpty();
+        (await world.Scripted("k").ResultsAsync()).ShouldBe(["True"]);
     }
 
     [Theory]
@@ -163,40 +202,6 @@ public sealed class ReplyOrderTests
     }
 
     [Fact]
-    public async Task DeclaredException_BesideASlowCall_IsNotHeld()
-    {
-        await using var world = await World.StartAsync();
-        var slow = world.Script.Hold("slow");
-        world.Programs["ask"] = async run =>
-        {
-            var other = run["other"].LookAsync("slow");
-            await Task.WhenAny(run.Entities.Get<Biller>("b").DeclineAsync());
-            slow.SetResult();
-            await other;
-            return "declined";
-        };
-
-        (await world.Scripted("k").RunAsync("ask")).ShouldBe("declined");
-    }
-
-    [Fact]
-    public async Task Failure_BesideASubscription_IsNotHeld()
-    {
-        await using var world = await World.StartAsync();
-        world.Script.Fail("start");
-        world.Programs["start"] = async run =>
-        {
-            using var end = new CancellationTokenSource();
-            var outcome = run["order"].ReadEventsAsync(0, end.Token).FirstAsync(end.Token).AsTask();
-            await Task.WhenAny(run["order"].AppendAsync("start"));
-            await end.CancelAsync();
-            return $"{(await Task.WhenAny(outcome)).Status}";
-        };
-
-        (await world.Scripted("k").RunAsync("start")).ShouldBe("Canceled");
-    }
-
-    [Fact]
     public async Task Reply_ThatCameAfterATimeoutButBeforeItsReaction_ComesAfterThatTimeoutInTheRetry()
     {
         await using var world = await World.StartAsync();
@@ -240,22 +245,6 @@ public sealed class ReplyOrderTests
 
         (await world.Scripted("k").ResultsAsync()).ShouldBe(["done"]);
         world.Script.RunsOf("x").ShouldBe(6);
-    }
-
-    [Fact]
-    public async Task Failure_BesideABranchThatPolls_IsNotHeldForEver()
-    {
-        await using var world = await World.StartAsync(1);
-        world.Script.Fail("reserve");
-        world.Programs["poll"] = async run =>
-        {
-            var reserving = run["stock"].AppendAsync("reserve");
-            while (!reserving.IsCompleted)
-                await run["other"].ItemsAsync();
-            return $"{reserving.Status}";
-        };
-
-        (await world.Scripted("k").RunAsync("poll")).ShouldBe("Faulted");
     }
 
     [Fact]

@@ -23,13 +23,16 @@ public sealed class RunOwnershipTests
         world.Programs["buy"] = async run =>
         {
             Task reserving = Task.WhenAll(Enumerable.Range(0, 20).Select(_ => run["stock"].AppendAsync("reserve")));
+            // It only makes the payment of the first run late.
+            if (world.Script.RunsOf("pay") == 0)
+                await reserving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await run["wallet"].AppendAsync("pay");
             await reserving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return reserving.IsFaulted ? throw new FormatException() : "done";
         };
         world.Script.Fail("reserve");
         await world.Scripted("from").TellAsync("k", "buy");
-        await world.AdvanceAsync(Minute, times: 2);
+        await world.Cluster.WaitForEntitiesAsync();
 
         world.Script.Steps.Clear();
         await world.AdvanceAsync(Minute, times: 3);

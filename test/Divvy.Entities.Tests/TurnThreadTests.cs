@@ -190,12 +190,10 @@ public sealed class TurnThreadTests
                 Task.WaitAll(both);
                 return "";
             case "sleep":
-                for (var calls = Task.WhenAll(call(), call()); !calls.IsCompleted;)
-                    Thread.Sleep(1);
+                Poll(Task.WhenAll(call(), call()));
                 return "";
             case "sleep for a helper":
-                for (var calls = TwiceAsync(); !calls.IsCompleted;)
-                    Thread.Sleep(1);
+                Poll(TwiceAsync());
                 return "";
             case "in a lock":
                 await Task.WhenAll(LockAsync(), LockAsync());
@@ -208,6 +206,9 @@ public sealed class TurnThreadTests
                 Parallel.For(0, 2, _ => call().Wait());
                 return "";
         }
+
+        // It sleeps between its checks.
+        static void Poll(Task task) => SpinWait.SpinUntil(() => task.IsCompleted);
 
         async Task LockAsync()
         {

@@ -77,7 +77,7 @@ internal sealed class HandlerClaim(
     public async Task FailAsync(Exception failure)
     {
         var attempt = Attempt!;
-        if (attempt.IsReplayed(failure))
+        if (attempt.NoteFailure(failure))
             RequestTelemetry.LogReplayedFailure(homes.Log, EndpointName, LogText.Escape(failure.SafeMessage()));
         await ThrowIfIncompleteAsync(attempt).ConfigureAwait(false);
         await TryAsync(attempt.ReleaseAsync).ConfigureAwait(false);

@@ -44,7 +44,7 @@ internal sealed class CallMatcher(Journal journal, ReplyQueue replies, Func<Outg
             case { IsLost: true }:
                 return false;
             case { Reply: not null }:
-                replies.AddRecorded(call);
+                replies.AddRecorded(call, Waits.Timeouts);
                 break;
             default:
                 Begin(call);
@@ -53,7 +53,7 @@ internal sealed class CallMatcher(Journal journal, ReplyQueue replies, Func<Outg
 
         if (journal.UnmatchedEffects > 0)
             return true;
-        replies.TakeUndecided().ForEach(Begin);
+        replies.TakeUndecided(Waits.Timeouts).ForEach(Begin);
         while (waiting.TryDequeue(out var next))
             Begin(next);
         return true;
@@ -127,7 +127,6 @@ internal sealed class CallMatcher(Journal journal, ReplyQueue replies, Func<Outg
             return;
         }
 
-        replies.NoteChange(Waits.Timeouts);
         Send(call, journal.AddIntent(intent, call.Identity, Waits.Outside > 0, call.Recorded));
     }
 

@@ -112,9 +112,21 @@ internal sealed class Journal
         ? null
         : Steps.FirstOrDefault(step => step.Reply?.Thrown == thrown) ?? FindCause(thrown.InnerException);
 
+    /// <summary>Prepares the pages for the next run, after this one has failed.</summary>
+    /// <param name="cause">The call whose failure has ended it; null: that is not known.</param>
+    public void Close(JournalStep? cause)
+    {
+        var hasReplayedInVain = cause is null && Pages.Doubt is null && Steps.Any(step => step.IsReplayedFailure);
+        Trim();
+        if (cause is not null && steps.GetValueOrDefault(cause.Number)?.Reply is not null)
+            Pages.SetDoubt(new() { Step = cause.Number });
+        else
+            Pages.SetDoubt(hasReplayedInVain ? new() : null);
+    }
+
     /// <summary>Forgets what the next run does not need, and cuts it off the pages. So a journal does not grow with the
     /// runs that fail (E25).</summary>
-    public void Trim()
+    private void Trim()
     {
         var entries = Pages.Entries.ToList();
         Replay(entries);

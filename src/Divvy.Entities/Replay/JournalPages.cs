@@ -33,6 +33,18 @@ internal sealed class JournalPages(List<JournalPage> stored, int maxPageBytes)
     /// <summary>Whether a version has begun it that does not record what its calls have waited for.</summary>
     public bool LacksOrder { get; } = stored is [{ Protocol: < EntityRequest.OrderProtocol }, ..];
 
+    /// <summary>What the last run has left for this one; null: this one gets all recorded failures.</summary>
+    public Doubt? Doubt { get; } = stored.LastOrDefault()?.Doubt;
+
+    /// <summary>Leaves a doubt for the next run, or none.</summary>
+    public void SetDoubt(Doubt? doubt)
+    {
+        if (Equals(pages[^1].Doubt, doubt))
+            return;
+        pages[^1].Doubt = doubt;
+        firstChanged ??= pages.Count - 1;
+    }
+
     /// <summary>Has all pages stored again with the next change.</summary>
     public void ChangeAll() => firstChanged = 0;
 
@@ -60,6 +72,7 @@ internal sealed class JournalPages(List<JournalPage> stored, int maxPageBytes)
     {
         var bytes = entry.CalculateSize() + (Framing / 4);
         firstChanged ??= Math.Max(0, pages.Count - 1);
+        pages.LastOrDefault()?.Doubt = null;
         if (pages.Count == 0 || (lastPageBytes > 0 && lastPageBytes + bytes + Framing > maxPageBytes))
         {
             pages.LastOrDefault()?.HasNext = true;

@@ -31,11 +31,8 @@ internal sealed class JournalStep(int number, ByteString hash, Intent? intent)
     /// <summary>The call has ended, but its reply did not fit into the journal.</summary>
     public bool IsLost { get; private set; }
 
-    /// <summary>The last step that cannot depend on its outcome; -1: it has not ended.</summary>
+    /// <summary>The last step that had begun when the code got its reply; -1: it has not ended.</summary>
     public int EndedAfter { get; private set; } = -1;
-
-    /// <summary>The last step that had begun when the code got its reply.</summary>
-    public int GivenAfter { get; private set; }
 
     /// <summary>Orders the replies.</summary>
     public int Position { get; private set; }
@@ -52,9 +49,7 @@ internal sealed class JournalStep(int number, ByteString hash, Intent? intent)
 
     public void End(EntityReply? reply, bool mayHaveEffect, int lastStep, Giving giving, int position)
     {
-        if (Giving != Giving.Withheld)
-            EndedAfter = lastStep;
-        GivenAfter = lastStep;
+        EndedAfter = lastStep;
         Giving = giving;
         Position = position;
         Reply = reply;
@@ -67,7 +62,6 @@ internal sealed class JournalStep(int number, ByteString hash, Intent? intent)
     {
         Reply = null;
         IsLost = false;
-        Giving = default;
         EndedAfter = -1;
     }
 }

@@ -25,6 +25,7 @@ internal abstract class JournaledCalls
     private volatile Exception? stopped;
     private TaskCompletionSource? allSent;
     private ITimer? patience;
+    private JournalStep? cause;
     private bool hasCodeEnded;
     private volatile bool hasEnded;
 
@@ -45,9 +46,6 @@ internal abstract class JournaledCalls
     }
 
     public RunThread Thread => thread;
-
-    /// <summary>How many calls are on their way, or wait for their callees.</summary>
-    public int InFlight => Inspect(_ => replies.InFlight);
 
     /// <summary>Why the run must not continue, even if its code has caught that exception; null: it may.</summary>
     public Exception? Stopped => stopped;
@@ -102,9 +100,15 @@ internal abstract class JournaledCalls
         return sent;
     }
 
-    /// <summary>Whether an exception that the code has thrown is the replayed failure of a call.</summary>
-    public bool IsReplayed(Exception thrown) =>
-        Inspect(journal => journal.FindCause(thrown))?.IsReplayedFailure == true;
+    /// <summary>The code has thrown an exception. Returns whether that is the replayed failure of a call.</summary>
+    public bool NoteFailure(Exception thrown)
+    {
+        lock (gate)
+        {
+            cause = journal.FindCause(thrown);
+            return cause?.IsReplayedFailure == true;
+        }
+    }
 
     /// <summary>The time is up. Stops the run if it is waiting for a recorded call.</summary>
     public void StopIfStalled()
@@ -177,7 +181,7 @@ internal abstract class JournaledCalls
         {
             if (isInDoubt || journal.Pages.Count == 0)
                 return null;
-            journal.Trim();
+            journal.Close(cause);
             return journal.Pages.TakeChanged();
         }
     }
@@ -338,7 +342,7 @@ internal abstract class JournaledCalls
             if (failure is not null)
                 replies.AddFailed(call, failure);
             else if (call.Reply!.Outcome != Outcome.NeedsSlot)
-                replies.AddArrived(call, thread.Waits.Timeouts);
+                replies.AddArrived(call);
             else if (replies.IsOpen)
                 replies.AddFailed(call, Reject(call.Call));
             else

@@ -38,7 +38,7 @@ internal sealed class PendingReply(OutgoingCall call, CallIdentity identity, Can
     /// <summary>What the code gets if there is no reply.</summary>
     public Exception? Failure { get; set; }
 
-    /// <summary>The <see cref="Waits.Timeouts"/> when its failure arrived.</summary>
+    /// <summary>The <see cref="Waits.Timeouts"/> when the code made it.</summary>
     public int HeldSince { get; set; }
 
     /// <summary>Continues the code that awaits it.</summary>

@@ -8,24 +8,17 @@ namespace Divvy.Entities;
 /// order. So code that awaits only calls takes the same path in every run. If it has waited for something else
 /// while a call was in flight, such as a timeout, that reply also waits for the calls that the code has made meanwhile.
 /// </para>
-/// <para>A failure is held until no call is in flight. By then concurrent code has made the calls that do not depend on
-/// it, so a change that begins afterwards may be a reaction, and makes the failure final. A declared exception is a
-/// result, and is not held.</para></remarks>
+/// <para>That path can end with a recorded failure, because a change has followed it. The next run then finds out
+/// whether that change was a reaction. It gets the failure only if it cannot continue without. If it makes all
+/// recorded changes first, none depends on the failure, and the call is made again.</para></remarks>
 internal sealed class ReplyQueue(Journal journal)
 {
-    /// <summary>A branch that polls an entity always has a read in flight, and would hold a failure for ever.</summary>
-    private const int MaxReadsBeforeFailure = 1000;
-
     private readonly PriorityQueue<PendingReply, int> recorded = new();
     private readonly Queue<PendingReply> unordered = [];
     private readonly LinkedList<PendingReply> arrived = [];
-    private readonly List<PendingReply> failures = [];
 
-    /// <summary>Failures of a released version, which has not recorded whether its later changes reacted to them.
-    /// </summary>
+    /// <summary>The recorded failures that the run may not need.</summary>
     private readonly List<PendingReply> undecided = [];
-
-    private int readsBeforeFailure;
 
     /// <summary>A concurrent branch has got a result, and may still be on its way through the thread pool.</summary>
     private bool mayBranchContinue;
@@ -34,12 +27,12 @@ internal sealed class ReplyQueue(Journal journal)
     public int InFlight { get; private set; }
 
     /// <summary>Whether a failure waits only for <see cref="NoteQuiet"/>.</summary>
-    public bool AwaitsQuiet => mayBranchContinue && failures.Count > 0 && InFlight == 0;
+    public bool AwaitsQuiet => mayBranchContinue && undecided.Count > 0;
 
     /// <summary>No reply waits for a call of another branch any longer, because this run has another order.</summary>
     public bool IgnoresOrder { get; set; }
 
-    public bool IsEmpty => recorded.Count + unordered.Count + arrived.Count + failures.Count + undecided.Count == 0;
+    public bool IsEmpty => recorded.Count + unordered.Count + arrived.Count + undecided.Count == 0;
 
     /// <summary>The run is over or stopped, so no reply waits any longer.</summary>
     public bool IsOpen { get; set; }
@@ -53,12 +46,9 @@ internal sealed class ReplyQueue(Journal journal)
     public void NoteQuiet() => mayBranchContinue = false;
 
     /// <summary>Adds a call that has got its reply in this run.</summary>
-    public void AddArrived(PendingReply call, int timeouts)
+    public void AddArrived(PendingReply call)
     {
-        call.HeldSince = timeouts;
-        if (call.Reply is { IsDone: false, Declared: null })
-            failures.Add(call);
-        else if (call.IsUnordered)
+        if (call.IsUnordered)
             unordered.Enqueue(call);
         else
             arrived.AddLast(call);
@@ -73,49 +63,39 @@ internal sealed class ReplyQueue(Journal journal)
     }
 
     /// <summary>Adds a call whose reply an earlier run has recorded.</summary>
-    public void AddRecorded(PendingReply call)
+    /// <param name="call">The call.</param>
+    /// <param name="timeouts">The <see cref="Waits.Timeouts"/> so far.</param>
+    public void AddRecorded(PendingReply call, int timeouts)
     {
         var step = call.Recorded!;
         call.Reply = step.Reply;
+        call.HeldSince = timeouts;
         step.IsReplayedFailure = !step.Reply!.IsDone;
-        switch (step.Giving)
+        if (step.IsReplayedFailure && (journal.Pages.Doubt is not null || step.Giving == Giving.OnArrival))
         {
-            case Giving.OnArrival when step.IsReplayedFailure:
-                undecided.Add(call);
-                break;
-            case Giving.Withheld:
-                call.Step = step;
-                failures.Add(call);
-                break;
-            case Giving.Early:
-                unordered.Enqueue(call);
-                break;
-            default:
-                recorded.Enqueue(call, step.Position);
-                break;
+            mayBranchContinue |= !IsEmpty;
+            undecided.Add(call);
+        }
+        else if (step.Giving == Giving.Early)
+        {
+            unordered.Enqueue(call);
+        }
+        else
+        {
+            recorded.Enqueue(call, step.Position);
         }
     }
 
     /// <summary>Call it when the run has made all recorded changes. Returns the failures that none depends on.
     /// </summary>
-    public List<PendingReply> TakeUndecided()
+    /// <param name="timeouts">The <see cref="Waits.Timeouts"/> so far. One can have stood in for a failure.</param>
+    public List<PendingReply> TakeUndecided(int timeouts)
     {
+        GiveUndecided(call => call.HeldSince != timeouts);
         List<PendingReply> free = [.. undecided];
         undecided.Clear();
         free.ForEach(call => call.Recorded!.IsReplayedFailure = false);
         return free;
-    }
-
-    /// <summary>A change begins. If a timeout may have ended while a failure was held, the change can be a reaction to
-    /// that, such as a refund. That failure is then final too.</summary>
-    public void NoteChange(int timeouts)
-    {
-        readsBeforeFailure = 0;
-        foreach (var call in failures)
-        {
-            if (call.Step is { Giving: not Giving.Withheld } step && call.HeldSince != timeouts)
-                journal.AddReply(step, call.Reply!, Giving.Withheld);
-        }
     }
 
     /// <summary>The call whose reply the code gets now; null: it has to wait.</summary>
@@ -135,30 +115,31 @@ internal sealed class ReplyQueue(Journal journal)
 
     private PendingReply? FindNext()
     {
-        if (FindResult() is { } result)
+        if (FindInOrder() is { } next)
         {
-            mayBranchContinue |= InFlight > 0 || !IsEmpty;
-            readsBeforeFailure += Math.Sign(failures.Count);
-            return result;
+            mayBranchContinue |= !IsEmpty;
+            return next;
         }
 
-        var isQuiet = IsOpen || InFlight == 0;
-        if (isQuiet && undecided.Count > 0)
-        {
-            undecided.ForEach(call => recorded.Enqueue(call, call.Recorded!.Position));
-            undecided.Clear();
-            return FindNext();
-        }
-
-        if (!IsOpen && (!isQuiet || mayBranchContinue) && readsBeforeFailure <= MaxReadsBeforeFailure)
+        if (undecided.Count == 0 || (mayBranchContinue && !IsOpen))
             return null;
-        var failure = failures.Where(call => MayGive(call, int.MaxValue)).MinBy(call => call.Step?.Number);
-        return failure is not null && failures.Remove(failure) ? failure : null;
+        // One reaction can cover several failures. The one that has ended the last run is the least likely cause.
+        var doubt = journal.Pages.Doubt;
+        if (GiveUndecided(call => doubt is not { HasStep: true } || doubt.Step != call.Recorded!.Number) == 0)
+            GiveUndecided(_ => true);
+        return FindInOrder();
     }
 
-    private PendingReply? FindResult()
+    private int GiveUndecided(Predicate<PendingReply> isGiven)
     {
-        if (recorded.TryPeek(out var first, out _) && MayGive(first, first.Recorded!.GivenAfter))
+        foreach (var call in undecided.FindAll(isGiven))
+            unordered.Enqueue(call);
+        return undecided.RemoveAll(isGiven);
+    }
+
+    private PendingReply? FindInOrder()
+    {
+        if (recorded.TryPeek(out var first, out _) && MayGive(first, first.Recorded!.EndedAfter))
             return recorded.Dequeue();
         if (unordered.TryDequeue(out var early))
             return early;

@@ -7,8 +7,8 @@ namespace Divvy.Entities;
 
 /// <summary>The value that says which turn of an entity has begun to change other entities, and what runs it again
 /// (E33 in docs/design/entities.md). It is stored with the turn's journal, and removed by its last commit.</summary>
-/// <remarks>Whatever turn finds the mark runs the interrupted one first. The mark is also due, so the next owner's first
-/// scan finishes that turn even if no other one comes.</remarks>
+/// <remarks>Whatever turn finds the mark runs the interrupted one first. The mark is also due, so the next owner's
+/// first scan finishes that turn even if no other one comes.</remarks>
 internal static class BegunMark
 {
     /// <summary>For how long an outage can last without the loss of an interrupted call.</summary>

@@ -225,7 +225,7 @@ internal sealed class MethodRun(EntityTurn turn, Activation activation, StoredVa
         if (isOwn && failure is ShardStoreException store && !EntityReply.Of(store).IsFault)
             ExceptionDispatchInfo.Throw(store);
         var reply = ReplyOf(turn, failure);
-        reply.IsReplayed = turn.Calls?.IsReplayed(failure) == true
+        reply.IsReplayed = turn.Calls?.NoteFailure(failure) == true
             || failure is EntityException { Reply: { IsReplayed: true, Outcome: Outcome.MethodFailed } };
         if (reply.Outcome == Outcome.MethodFailed)
             Method.Failures.Classify(failure, reply, turn.Context.Serializer, turn.Context.MaxExceptionBytes);

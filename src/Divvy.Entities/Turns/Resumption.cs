@@ -34,11 +34,11 @@ internal sealed class Resumption(EntityContext context, OpenShard shard, TurnRun
             await turns.StartAsync(resumed, (place, activation), default).ConfigureAwait(false);
             await resumed.FlushAsync().ConfigureAwait(false);
         }
-        catch (ShardStoreException failure) when (LacksRoom(failure) && finder.Source is not ResumeSource)
+        catch (ShardStoreException failure)
+            when (failure.Failure == ShardStoreFailure.Overloaded && !source.IsCall
+                && finder.Source is not ResumeSource)
         {
-            // Only other turns can make room. Stored work is attempted again later, as after an exception.
-            if (source.IsCall)
-                EntityLog.NotFinished(context.Log, resumed, failure.Message);
+            // Its outbox is full, and may wait for the finder. Stored work runs again later.
             await ReleaseAsync(finder).ConfigureAwait(false);
         }
 

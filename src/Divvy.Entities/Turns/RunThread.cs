@@ -19,7 +19,7 @@ internal sealed class RunThread : SynchronizationContext, IThreadPoolWorkItem
     private readonly TimeProvider time;
     private Queue<Piece>? pieces;
     private Queue<(Task Load, Action Give)>? loads;
-    private Queue<(Thread Thread, TaskCompletionSource Signal)>? returning;
+    private Queue<(Thread Thread, ManualResetEventSlim Signal)>? returning;
     private SleepWatch? watch;
     private Thread? holder;
     private int steps;
@@ -295,7 +295,7 @@ internal sealed class RunThread : SynchronizationContext, IThreadPoolWorkItem
 
     private void Reenter()
     {
-        var signal = new TaskCompletionSource();
+        var signal = new ManualResetEventSlim();
         lock (gate)
         {
             Interlocked.Increment(ref outsideEvents);
@@ -305,7 +305,7 @@ internal sealed class RunThread : SynchronizationContext, IThreadPoolWorkItem
             Schedule();
         }
 
-        signal.Task.Wait();
+        signal.Wait();
     }
 
     /// <summary>Call it under the lock.</summary>
@@ -317,7 +317,7 @@ internal sealed class RunThread : SynchronizationContext, IThreadPoolWorkItem
         while (returning?.TryDequeue(out var next) == true)
         {
             holder = hasEnded ? null : next.Thread;
-            next.Signal.SetResult();
+            next.Signal.Set();
             if (!hasEnded)
                 break;
         }

@@ -93,10 +93,7 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
             if (prepared is not null)
                 await prepared.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             if (!turn.IsReadOnly && activation is { PendingBytes: > MaxPendingBytes, Pending: { } backlog })
-            {
-                activation.PendingBytes = 0;
-                await WaitForBacklogAsync(backlog, turn.Key, cancellationToken).ConfigureAwait(false);
-            }
+                await WaitForBacklogAsync(activation, backlog, cancellationToken).ConfigureAwait(false);
 
             StoredValue? stored;
             EntityReply? known;
@@ -104,10 +101,7 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
             {
                 if (obstacle == Obstacle.InterruptedTurn && turn.IsReadOnly)
                     return mustWait;
-                var entity = new Address { Type = turn.Type, Key = turn.Key };
-                await (obstacle == Obstacle.Deletion
-                    ? Erasure.StepAsync(context, shard, entity, cancellationToken)
-                    : Resumption.RunAsync(ticket, activation, cancellationToken)).ConfigureAwait(false);
+                await RemoveAsync(obstacle, ticket, activation, cancellationToken).ConfigureAwait(false);
             }
 
             if (known is not null)
@@ -151,11 +145,21 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
             activation.Retire();
     }
 
-    private async Task WaitForBacklogAsync(WriteBatch backlog, string key, CancellationToken cancellationToken)
+    private Task RemoveAsync(Obstacle obstacle, Ticket ticket, Activation activation, CancellationToken cancellation)
     {
+        var entity = new Address { Type = ticket.Turn.Type, Key = ticket.Turn.Key };
+        return obstacle == Obstacle.Deletion
+            ? Erasure.StepAsync(context, shard, entity, cancellation)
+            : Resumption.RunAsync(ticket, activation, cancellation);
+    }
+
+    private async Task WaitForBacklogAsync(
+        Activation activation, WriteBatch backlog, CancellationToken cancellationToken)
+    {
+        activation.PendingBytes = 0;
         try
         {
-            await shard.ConfirmAsync(backlog, key, cancellationToken).ConfigureAwait(false);
+            await shard.ConfirmAsync(backlog, activation.Id.Key, cancellationToken).ConfigureAwait(false);
         }
         catch (ShardStoreException rejection) when (rejection.Failure != ShardStoreFailure.OutcomeUnknown)
         {

@@ -64,9 +64,6 @@ public sealed class Biller(Script script, EntityClient entities) : Entity<List<s
 
     public bool TryTake(string item) => State.Remove(item);
 
-    [Throws<FormatException>]
-    public void Decline() => throw new FormatException(Key);
-
     public Guid ShowId() => TurnId;
 
     public void Note(Dictionary<string, int> items, HashSet<string> names) => State.Add($"{items.Count} {names.Count}");

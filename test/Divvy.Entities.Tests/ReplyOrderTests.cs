@@ -55,31 +55,25 @@ public sealed class ReplyOrderTests
         (await world["lines"].ItemsAsync()).ShouldBe(["1 is line 1", "0 is line 2"]);
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Reply_ThatCameAfterATimeoutOfTheCode_ComesAfterItInTheRetry(bool isRead)
+    [Fact]
+    public async Task RecordedReply_DoesNotWaitForABranchThatIsSlowerInTheRetry()
     {
         await using var world = await World.StartAsync();
         var slow = world.Script.Hold("slow");
         world.Programs["ship"] = async run =>
         {
-            var shipping = isRead ? run["a"].LookAsync("slow") : run["a"].AppendAsync("slow");
-            var isLate = await Task.WhenAny(shipping, Task.Delay(100, run.Token)) != shipping;
-            await run["wallet"].AppendAsync(isLate ? "refund" : "keep");
+            var shipping = run["a"].AppendAsync("slow");
+            await (world.Script.RunsOf("end") == 0 ? Task.Run(Thread.Yield) : (Task)shipping);
+            await run["wallet"].AppendAsync("pay");
+            slow.TrySetResult();
             await shipping;
             await world.Script.RunAsync("end", default);
             return "done";
         };
 
-        await RunTwiceAsync(world, "ship", async () =>
-        {
-            await world.EnteredAsync("refund");
-            slow.SetResult();
-        });
+        await RunTwiceAsync(world, "ship");
 
         (await world.Scripted("k").ResultsAsync()).ShouldBe(["done"]);
-        (await world["wallet"].ItemsAsync()).ShouldBe(["refund"]);
     }
 
     [Fact]
@@ -201,37 +195,12 @@ public sealed class ReplyOrderTests
         (await world.Scripted("k").ResultsAsync()).ShouldBe(["done"]);
     }
 
-    [Fact]
-    public async Task Reply_ThatCameAfterATimeoutButBeforeItsReaction_ComesAfterThatTimeoutInTheRetry()
-    {
-        await using var world = await World.StartAsync();
-        var slow = world.Script.Hold("slow");
-        world.Programs["ship"] = async run =>
-        {
-            var shipping = run["a"].AppendAsync("slow");
-            var isLate = await Task.WhenAny(shipping, Task.Delay(100, run.Token)) != shipping;
-            await run["b"].LookAsync("status");
-            await shipping;
-            await run["wallet"].AppendAsync(isLate ? "refund" : "keep");
-            await world.Script.RunAsync("end", default);
-            return "done";
-        };
-
-        await RunTwiceAsync(world, "ship", async () =>
-        {
-            await world.EnteredAsync("status");
-            slow.SetResult();
-        });
-
-        (await world.Scripted("k").ResultsAsync()).ShouldBe(["done"]);
-    }
-
     [Theory]
     [InlineData(4, 2)]
     [InlineData(1, 1)]
     public async Task Retry_OffTheThreadAndInAnotherOrder_Finishes(int workers, int workersInRetry)
     {
-        await using var world = await World.StartAsync(options: options => options.TurnTimeout = TimeSpan.FromSeconds(6));
+        await using var world = await World.StartAsync();
         world.Programs["all"] = async run =>
         {
             var isRetry = world.Script.RunsOf("end") > 0;
@@ -360,7 +329,7 @@ public sealed class ReplyOrderTests
             var page = JournalPage.Parser.ParseFrom(stored.Bytes);
             page.Protocol = 2;
             foreach (var entry in page.Entries)
-                entry.Giving = Giving.OnArrival;
+                entry.IsInOrder = false;
             await world.WriteAsync("k", ValueNames.Of(nameof(Scripted), ValueKind.Run, name), new(page.ToByteArray(), 0));
         });
 

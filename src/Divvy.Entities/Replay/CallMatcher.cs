@@ -24,10 +24,8 @@ internal sealed class CallMatcher(Journal journal, ReplyQueue replies, Func<Outg
 
     public PendingReply? FirstWaiting => waiting.TryPeek(out var first) ? first : null;
 
-    /// <summary>Whether the code waits for Divvy, and Divvy for a recorded call.</summary>
-    public bool IsStalled => journal.UnmatchedEffects > 0
-        && replies is { InFlight: 0, IsOpen: false }
-        && (waiting.Count > 0 || !replies.IsEmpty);
+    /// <summary>Whether a new change waits for a recorded one, and no reply is on its way.</summary>
+    public bool IsStalled => waiting.Count > 0 && replies.InFlight == 0;
 
     /// <summary>Takes a call that the code makes. False: its recorded reply was too large to keep.</summary>
     public bool TryAdd(PendingReply call)
@@ -39,7 +37,7 @@ internal sealed class CallMatcher(Journal journal, ReplyQueue replies, Func<Outg
         {
             // A long list is read again. If it has changed, the calls that depend on it do not match.
             case { IsLost: true } when call.IsList:
-                SendUnrecorded(call);
+                Send(call, step: null);
                 break;
             case { IsLost: true }:
                 return false;
@@ -92,13 +90,12 @@ internal sealed class CallMatcher(Journal journal, ReplyQueue replies, Func<Outg
         }
         else if (call.Call.IsReadOnly)
         {
-            call.IsUnordered = call.Recorded is null && journal.UnmatchedEffects > 0;
-            Send(call, journal.AddRead(call.Identity, Waits.Timeouts > 0, call.Recorded));
+            Send(call, journal.AddRead(call.Identity, call.Recorded));
         }
         else if (call.Call.Operation is not null && journal.Pages.IsOfOlderVersion)
         {
             // That version has not recorded such a request, so it is no sign of another path.
-            SendUnrecorded(call);
+            Send(call, step: null);
         }
         else if (journal.UnmatchedEffects > 0)
         {
@@ -128,12 +125,6 @@ internal sealed class CallMatcher(Journal journal, ReplyQueue replies, Func<Outg
         }
 
         Send(call, journal.AddIntent(intent, call.Identity, Waits.Outside > 0, call.Recorded));
-    }
-
-    private void SendUnrecorded(PendingReply call)
-    {
-        call.IsUnordered = true;
-        Send(call, step: null);
     }
 
     private void Send(PendingReply call, JournalStep? step)

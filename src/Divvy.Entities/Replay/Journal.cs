@@ -28,10 +28,6 @@ internal sealed class Journal
     private readonly UnmatchedSteps? unmatched;
     private readonly HashSet<string> receiptNames = [];
     private readonly HashSet<ByteString>? causes;
-
-    /// <summary>The unmatched calls that have followed a wait for something else than a reply.</summary>
-    private readonly SortedSet<int>? awaited;
-
     private int lastStep = -1;
     private int replyCount;
     private bool needsRestartEntry;
@@ -51,8 +47,6 @@ internal sealed class Journal
         foreach (var step in steps.Values)
         {
             UnmatchedEffects += step.MayHaveEffect ? 1 : 0;
-            if (step.FollowsOutside)
-                (awaited ??= []).Add(step.Number);
             if (step.Intent?.Once is { } once)
                 receiptNames.Add(once.Name);
             if (step is { Hash.IsEmpty: false, Intent.Once.Cause: { } cause })
@@ -70,14 +64,6 @@ internal sealed class Journal
     public bool HasEarlierRuns => unmatched is not null;
 
     public bool HasEffects => Steps.Any(step => step.MayHaveEffect);
-
-    /// <summary>Whether the code may still make a call that an earlier run has begun while this one was in flight, and
-    /// that has followed an outside wait. The reply must not come before that.</summary>
-    /// <param name="step">The call.</param>
-    /// <param name="until">The last step that had begun before its reply.</param>
-    public bool AwaitsCallDuring(JournalStep step, int until) =>
-        UnmatchedEffects > 0 && awaited?.Count > 0 && until > step.Number
-        && awaited.GetViewBetween(step.Number + 1, until).Min > 0;
 
     /// <summary>Whether a new call stands in the place of a recorded one with other arguments, which has needed no
     /// outside wait.</summary>
@@ -103,7 +89,6 @@ internal sealed class Journal
         if (unmatched?.Take(call) is not { } step)
             return null;
         UnmatchedEffects -= step.MayHaveEffect ? 1 : 0;
-        awaited?.Remove(step.Number);
         return step;
     }
 
@@ -137,10 +122,9 @@ internal sealed class Journal
     }
 
     /// <param name="call">The call.</param>
-    /// <param name="followsTimeout">See <see cref="JournalStep.FollowsOutside"/>.</param>
     /// <param name="replaces">A step without an effect, which no longer counts.</param>
-    public JournalStep AddRead(CallIdentity call, bool followsTimeout = false, JournalStep? replaces = null) =>
-        AddCall(new() { ReadHash = call.Hash, FollowsOutside = followsTimeout }, call, replaces);
+    public JournalStep AddRead(CallIdentity call, JournalStep? replaces = null) =>
+        AddCall(new() { ReadHash = call.Hash }, call, replaces);
 
     /// <summary>Adds a call that can change something. Store the journal before sending it.</summary>
     public JournalStep AddIntent(
@@ -150,23 +134,23 @@ internal sealed class Journal
         return AddCall(new() { Intent = intent, FollowsOutside = followsOutside }, call, replaces);
     }
 
-    public void AddReply(JournalStep step, EntityReply reply, Giving giving = Giving.InOrder, int maxBytes = MaxBytes)
+    public void AddReply(JournalStep step, EntityReply reply, int maxBytes = MaxBytes)
     {
         if (Pages.Bytes + reply.CalculateSize() > maxBytes)
         {
-            step.End(null, reply.MayHaveEffect, lastStep, giving, replyCount++);
-            Append(new() { Step = step.Number, LostReply = reply.MayHaveEffect, Giving = giving });
+            step.End(null, reply.MayHaveEffect, lastStep, replyCount++);
+            Append(new() { Step = step.Number, LostReply = reply.MayHaveEffect, IsInOrder = true });
             return;
         }
 
-        step.End(reply, reply.MayHaveEffect, lastStep, giving, replyCount++);
+        step.End(reply, reply.MayHaveEffect, lastStep, replyCount++);
         var rest = reply.ToByteArray().AsMemory();
         do
         {
             var part = rest[..Math.Min(rest.Length, Pages.MaxPartBytes)];
             rest = rest[part.Length..];
             var bytes = UnsafeByteOperations.UnsafeWrap(part);
-            Append(new() { Step = step.Number, ReplyPart = bytes, IsLast = rest.IsEmpty, Giving = giving });
+            Append(new() { Step = step.Number, ReplyPart = bytes, IsLast = rest.IsEmpty, IsInOrder = true });
         }
         while (!rest.IsEmpty);
     }
@@ -257,7 +241,7 @@ internal sealed class Journal
                         EndWith(entry, reply);
                     break;
                 case JournalEntry.KindOneofCase.LostReply:
-                    StepOf(entry).End(null, entry.LostReply, lastStep, entry.Giving, replyCount++);
+                    StepOf(entry).End(null, entry.LostReply, lastStep, replyCount++);
                     break;
                 case JournalEntry.KindOneofCase.Restart:
                     ForgetWhatNoEffectDependsOn();
@@ -277,20 +261,18 @@ internal sealed class Journal
     {
         var reply = EntityReply.Parser.ParseFrom(bytes.GetBuffer(), 0, (int)bytes.Length);
         bytes.SetLength(0);
-        StepOf(entry).End(reply, reply.MayHaveEffect, lastStep, entry.Giving, replyCount++);
+        StepOf(entry).End(reply, reply.MayHaveEffect, lastStep, replyCount++, entry.IsInOrder);
     }
 
     private void ForgetWhatNoEffectDependsOn()
     {
         var lastEffect = Steps.LastOrDefault(step => step.MayHaveEffect)?.Number ?? -1;
-        foreach (var step in Steps.Where(step => step.EndedAfter >= lastEffect || step.Number > lastEffect).ToList())
+        foreach (var step in Steps.Where(step => step.EndedAfter >= lastEffect || step.EndedAfter < 0).ToList())
         {
-            // Such a read stays without its reply, so that the next run does not get that before the effect either.
-            var isEarlierRead = step.Intent is null && step.Number < lastEffect;
-            if (step.IsOpen || isEarlierRead)
-                step.Reopen();
-            else if (!step.MayHaveEffect)
+            if (!step.MayHaveEffect)
                 steps.Remove(step.Number);
+            else if (step.IsOpen)
+                step.Reopen();
         }
     }
 }

@@ -19,8 +19,8 @@ internal sealed class JournalStep(int number, ByteString hash, Intent? intent)
     /// <inheritdoc cref="CallIdentity.SortedSketch"/>
     public ByteString SortedSketch { get; init; } = ByteString.Empty;
 
-    /// <summary>Its run had also waited for something else than a reply, so a later run may take long to make it. A
-    /// read has this only after a possible timeout, because a later run need not make it.</summary>
+    /// <summary>Its run had also waited for something else than a reply, so a later run may take long to make it.
+    /// </summary>
     public bool FollowsOutside { get; init; }
 
     public Intent? Intent => intent;
@@ -37,7 +37,8 @@ internal sealed class JournalStep(int number, ByteString hash, Intent? intent)
     /// <summary>Orders the replies.</summary>
     public int Position { get; private set; }
 
-    public Giving Giving { get; private set; }
+    /// <summary>False: a released version has recorded the reply when it arrived.</summary>
+    public bool IsInOrder { get; private set; }
 
     public bool MayHaveEffect { get; private set; } = intent is not null;
 
@@ -47,21 +48,20 @@ internal sealed class JournalStep(int number, ByteString hash, Intent? intent)
     /// <summary>This run has got the failure of an earlier one.</summary>
     public bool IsReplayedFailure { get; set; }
 
-    public void End(EntityReply? reply, bool mayHaveEffect, int lastStep, Giving giving, int position)
+    public void End(EntityReply? reply, bool mayHaveEffect, int lastStep, int position, bool isInOrder = true)
     {
         EndedAfter = lastStep;
-        Giving = giving;
+        IsInOrder = isInOrder;
         Position = position;
         Reply = reply;
         IsLost = reply is null;
         MayHaveEffect = intent is not null && mayHaveEffect;
     }
 
-    /// <summary>Forgets the reply of a read, or a failure whose outcome is unknown.</summary>
+    /// <summary>Forgets a failure whose outcome is unknown.</summary>
     public void Reopen()
     {
         Reply = null;
-        IsLost = false;
         EndedAfter = -1;
     }
 }

@@ -59,6 +59,12 @@ internal abstract class JournaledCalls
     /// <summary>What the messages call the code that runs.</summary>
     protected abstract string Subject { get; }
 
+    /// <summary>How long a new change waits for the recorded ones. Its end only reports that the run has left the path
+    /// of the earlier one.</summary>
+    private TimeSpan Patience => journal.HasOtherArgumentsFor(matcher.FirstWaiting!.Identity)
+        ? home.Options.RerunPatience
+        : home.Options.TurnTimeout / 2;
+
     /// <summary>Makes a call, or returns the reply that an earlier run has got. A failure is a reply too.</summary>
     /// <exception cref="EntityException">The run has left the path of an earlier one.</exception>
     public async ValueTask<EntityReply> CallAsync(OutgoingCall call, CancellationToken cancellation)
@@ -117,10 +123,9 @@ internal abstract class JournaledCalls
         {
             if (!matcher.IsStalled)
                 return;
-            Stop(matcher.FirstWaiting is { } next
-                ? $"The call {next.Call} was not made, because an earlier run of {Subject} has made another call"
-                    + $" instead, so its outcome is unknown.{Advice}"
-                : DescribeMissingCall());
+            Stop(
+                $"The call {matcher.FirstWaiting!.Call} was not made, because an earlier run of {Subject} has made"
+                    + $" another call instead, so its outcome is unknown.{Advice}");
         }
     }
 
@@ -291,7 +296,7 @@ internal abstract class JournaledCalls
             if (replies.AwaitsQuiet)
                 thread.CallWhenQuiet(NoteQuiet);
             if (matcher.IsStalled)
-                patience ??= home.Time.CreateTimer(_ => LeaveOrder(), null, FindPatience(), Timeout.InfiniteTimeSpan);
+                patience ??= home.Time.CreateTimer(_ => StopIfStalled(), null, Patience, Timeout.InfiniteTimeSpan);
             return null;
         }
     }
@@ -301,25 +306,6 @@ internal abstract class JournaledCalls
         lock (gate)
             replies.NoteQuiet();
         thread.Wake();
-    }
-
-    /// <summary>The only clock of the replay. Its end shows that the run has left the path of the earlier one.
-    /// </summary>
-    private TimeSpan FindPatience() => matcher.FirstWaiting is { } call && journal.HasOtherArgumentsFor(call.Identity)
-        ? home.Options.RerunPatience
-        : home.Options.TurnTimeout / 2;
-
-    /// <summary>The run may still make the same calls in another order. Otherwise it is stopped.</summary>
-    private void LeaveOrder()
-    {
-        lock (gate)
-        {
-            StopWaiting();
-            if (replies.IsEmpty || replies.IgnoresOrder)
-                StopIfStalled();
-            replies.IgnoresOrder = true;
-            thread.Wake();
-        }
     }
 
     private async Task ExchangeAsync(PendingReply call)
@@ -402,7 +388,7 @@ internal abstract class JournaledCalls
             lock (gate)
             {
                 if (!hasEnded)
-                    journal.AddReply(call.Step!, failure, Giving.InOrder);
+                    journal.AddReply(call.Step!, failure);
             }
 
             throw;

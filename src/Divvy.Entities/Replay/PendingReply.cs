@@ -30,9 +30,6 @@ internal sealed class PendingReply(OutgoingCall call, CallIdentity identity, Can
     /// <summary>An earlier run may have sent it.</summary>
     public bool IsResent { get; set; }
 
-    /// <summary>No earlier run has made it, so it has no place in their order.</summary>
-    public bool IsUnordered { get; set; }
-
     public EntityReply? Reply { get; set; }
 
     /// <summary>What the code gets if there is no reply.</summary>

@@ -5,17 +5,15 @@ namespace Divvy.Entities;
 /// <summary>Decides which reply the code of a run gets next, and records that order (E32 in docs/design/entities.md).
 /// Reads no clock, sends nothing, not thread-safe.</summary>
 /// <remarks><para>The code gets one reply whenever it cannot continue otherwise. Recorded replies come first, in their
-/// order. So code that awaits only calls takes the same path in every run. If it has waited for something else
-/// while a call was in flight, such as a timeout, that reply also waits for the calls that the code has made meanwhile.
-/// </para>
+/// order. So code that awaits only calls takes the same path in every run. No reply waits for a timer or
+/// another system, because that delay could trip a timeout of the code's own.</para>
 /// <para>That path can end with a recorded failure, because a change has followed it. The next run then finds out
 /// whether that change was a reaction. It gets the failure only if it cannot continue without. If it makes all
 /// recorded changes first, none depends on the failure, and the call is made again.</para></remarks>
 internal sealed class ReplyQueue(Journal journal)
 {
     private readonly PriorityQueue<PendingReply, int> recorded = new();
-    private readonly Queue<PendingReply> unordered = [];
-    private readonly LinkedList<PendingReply> arrived = [];
+    private readonly Queue<PendingReply> arrived = [];
 
     /// <summary>The recorded failures that the run may not need.</summary>
     private readonly List<PendingReply> undecided = [];
@@ -29,10 +27,7 @@ internal sealed class ReplyQueue(Journal journal)
     /// <summary>Whether a failure waits only for <see cref="NoteQuiet"/>.</summary>
     public bool AwaitsQuiet => mayBranchContinue && undecided.Count > 0;
 
-    /// <summary>No reply waits for a call of another branch any longer, because this run has another order.</summary>
-    public bool IgnoresOrder { get; set; }
-
-    public bool IsEmpty => recorded.Count + unordered.Count + arrived.Count + undecided.Count == 0;
+    public bool IsEmpty => recorded.Count + arrived.Count + undecided.Count == 0;
 
     /// <summary>The run is over or stopped, so no reply waits any longer.</summary>
     public bool IsOpen { get; set; }
@@ -46,20 +41,14 @@ internal sealed class ReplyQueue(Journal journal)
     public void NoteQuiet() => mayBranchContinue = false;
 
     /// <summary>Adds a call that has got its reply in this run.</summary>
-    public void AddArrived(PendingReply call)
-    {
-        if (call.IsUnordered)
-            unordered.Enqueue(call);
-        else
-            arrived.AddLast(call);
-    }
+    public void AddArrived(PendingReply call) => arrived.Enqueue(call);
 
     /// <summary>Adds a call that has no reply. The journal does not record that.</summary>
     public void AddFailed(PendingReply call, Exception failure)
     {
         call.Failure = failure;
         call.Step = null;
-        unordered.Enqueue(call);
+        arrived.Enqueue(call);
     }
 
     /// <summary>Adds a call whose reply an earlier run has recorded.</summary>
@@ -71,14 +60,10 @@ internal sealed class ReplyQueue(Journal journal)
         call.Reply = step.Reply;
         call.HeldSince = timeouts;
         step.IsReplayedFailure = !step.Reply!.IsDone;
-        if (step.IsReplayedFailure && (journal.Pages.Doubt is not null || step.Giving == Giving.OnArrival))
+        if (step.IsReplayedFailure && (journal.Pages.Doubt is not null || !step.IsInOrder))
         {
             mayBranchContinue |= !IsEmpty;
             undecided.Add(call);
-        }
-        else if (step.Giving == Giving.Early)
-        {
-            unordered.Enqueue(call);
         }
         else
         {
@@ -105,11 +90,7 @@ internal sealed class ReplyQueue(Journal journal)
         if (FindNext() is not { } call)
             return null;
         if (records && call.Step is { } step)
-        {
-            var giving = journal.UnmatchedEffects > 0 ? Giving.Early : Giving.InOrder;
-            journal.AddReply(step, call.Reply!, giving, call.IsList ? Journal.MaxListedBytes : Journal.MaxBytes);
-        }
-
+            journal.AddReply(step, call.Reply!, call.IsList ? Journal.MaxListedBytes : Journal.MaxBytes);
         return call;
     }
 
@@ -133,21 +114,10 @@ internal sealed class ReplyQueue(Journal journal)
     private int GiveUndecided(Predicate<PendingReply> isGiven)
     {
         foreach (var call in undecided.FindAll(isGiven))
-            unordered.Enqueue(call);
+            recorded.Enqueue(call, call.Recorded!.Position);
         return undecided.RemoveAll(isGiven);
     }
 
-    private PendingReply? FindInOrder()
-    {
-        if (recorded.TryPeek(out var first, out _) && MayGive(first, first.Recorded!.EndedAfter))
-            return recorded.Dequeue();
-        if (unordered.TryDequeue(out var early))
-            return early;
-        // No earlier run has got these before its last change.
-        var next = arrived.FirstOrDefault(call => MayGive(call, int.MaxValue));
-        return next is not null && arrived.Remove(next) ? next : null;
-    }
-
-    private bool MayGive(PendingReply call, int givenAfter) =>
-        IsOpen || IgnoresOrder || call.Recorded is not { } step || !journal.AwaitsCallDuring(step, givenAfter);
+    private PendingReply? FindInOrder() =>
+        recorded.TryDequeue(out var next, out _) || arrived.TryDequeue(out next) ? next : null;
 }

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Reflection;
 using Divvy.Client.Storage;
 using Divvy.Coordination.Admin;
+using Divvy.Core.Identity;
 using Divvy.Core.Keys;
 using Divvy.Entities;
 using Divvy.Entities.Protocol;
@@ -28,6 +29,7 @@ internal sealed class FaultyCluster(RunLog log, RequestPriority priority, IColle
     private readonly TaskCompletionSource started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ConcurrentQueue<Task> crashes = [];
     private readonly ConcurrentQueue<TestInstance> spares = [];
+    private readonly ConcurrentBag<(TestInstance Owner, string Space, ShardId Shard)> moves = [];
     private TestCluster? cluster;
     private StaticFields? statics;
     private bool isStarting;
@@ -125,10 +127,16 @@ internal sealed class FaultyCluster(RunLog log, RequestPriority priority, IColle
         }
 
         log.NoteInjected(fault);
+        moves.Add((owner, space, shard));
         await Cluster.Server.WaitAsync(() => host.IsOpen(shard) && !spare.IsDown ? $"{shard} does not move." : null)
             .ConfigureAwait(false);
         return !spare.IsDown;
     }
+
+    /// <summary>Whether a planned move is taking the shard of a key from an instance.</summary>
+    public bool HasMovedAway(TestInstance owner, string space, string key) => moves.Any(move =>
+        move.Owner == owner && move.Space == space && Cluster.ShardOf(key, space).Shard == move.Shard
+        && !owner.Hosts.Single(one => one.Namespace == space).IsOpen(move.Shard));
 
     public async Task SettleAsync()
     {

@@ -71,6 +71,9 @@ internal sealed class StepInterceptor(FaultyCluster cluster, TestInstance instan
         await HaltIfDownAsync(default).ConfigureAwait(false);
         if (!cluster.Started.IsCompleted)
             return await invoke().ConfigureAwait(false);
+        // Whether a former owner still starts an attempt is a race, so a replay could differ.
+        if (cluster.HasMovedAway(instance, run.Namespace, run.Entity.Key))
+            await Task.Delay(Timeout.Infinite).ConfigureAwait(false);
         var (step, fault) = Log.Reach(Steps.OfEffect(effectClass, method.DeclaredName, run));
         if (fault?.Kind == FaultKind.Outage)
             return TimeOut(run, step, fault);

@@ -9,8 +9,13 @@ public sealed class ReleaseFaults(params string[] patterns)
 {
     private readonly Dictionary<string, int> counts = patterns.ToDictionary(pattern => pattern, _ => 0);
 
-    /// <summary>The programs find no fault that release 0.4.0 has and this checkout has not.</summary>
-    public static ReleaseFaults OfLastRelease() => new();
+    /// <summary>Release 0.4.0 lacks the rules E31 to E34 of docs/design/entities.md. None of these findings is an effect that has happened twice.</summary>
+    public static ReleaseFaults OfLastRelease() => new(
+        "threads: ",
+        "reruns: the failure that has ended a run is replayed:",
+        "reruns: a call has taken effect after its failure was acted on:",
+        "interruptions: ",
+        "timers: setting a timer again has lost an occurrence that was due:");
 
     /// <summary>Returns whether a finding matches a pattern, and is about a run that the former release has executed.</summary>
     public bool TryExcuse(Finding finding)

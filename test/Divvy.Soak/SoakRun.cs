@@ -92,7 +92,7 @@ internal sealed class SoakRun(SoakOptions options, TextWriter output)
         {
             fleet.Clock.Advance(skippedBeforeRound);
             var phase = new UpgradePhase(rounds - roundsBeforeRest);
-            var runner = BeginRound(cluster, seeds.Next(clock.Elapsed));
+            var runner = BeginRound(cluster, seeds.Next(clock.Elapsed), hasFormerRelease: upgrade is not null && !phase.HasOnlyCurrentBuild);
             if (upgrade is not null)
                 cluster.Upgrade = upgrade.StepAsync(phase, options.RoundLength * Random.Shared.NextDouble(), runner);
             await RunRoundAsync(fleet, runner, cancellationToken);
@@ -131,11 +131,18 @@ internal sealed class SoakRun(SoakOptions options, TextWriter output)
             ReportFailures(fleet, verdict: null);
     }
 
-    private ScriptRunner BeginRound(ProcessCluster cluster, ulong seed)
+    private ScriptRunner BeginRound(ProcessCluster cluster, ulong seed, bool hasFormerRelease)
     {
         rounds++;
         journal.Note($"round {rounds}");
-        var swarm = new SwarmOptions { IsSimulated = false, Round = rounds, Length = options.RoundLength, Programs = options.Programs };
+        var swarm = new SwarmOptions
+        {
+            IsSimulated = false,
+            HasFormerRelease = hasFormerRelease,
+            Round = rounds,
+            Length = options.RoundLength,
+            Programs = options.Programs,
+        };
         script = Swarm.Draw(seed, settings, swarm);
         return new(cluster, outside, script, rounds);
     }

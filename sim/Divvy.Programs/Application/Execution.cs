@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Security.Claims;
 using Divvy.Entities;
 using Divvy.Programs.Language;
@@ -8,9 +7,10 @@ namespace Divvy.Programs.Application;
 
 /// <summary>Executes a block once, and reports what it sees. It has the instructions that need no entity, so turns,
 /// effects, requests and clients share it. It judges nothing.</summary>
-internal sealed class Execution(ProgramHost host, RunStart start, RunTicket ticket, CancellationToken token)
+internal sealed partial class Execution(ProgramHost host, RunStart start, RunTicket ticket, CancellationToken token)
 {
-    private readonly ConcurrentQueue<Observation> observations = [];
+    private readonly RunLog log = new();
+    private readonly ThreadWatch threads = new();
     private OwnInstruction own = null!;
     private volatile bool hasEnded;
     private long endedAt;
@@ -44,13 +44,13 @@ internal sealed class Execution(ProgramHost host, RunStart start, RunTicket tick
         }
         finally
         {
-            await host.Outside.EndAsync(new(Id, error, [.. observations]));
+            await host.Outside.EndAsync(log.ToEnd(Id, error) with { ThreadFault = threads.Fault });
             endedAt = host.Time.GetTimestamp();
             hasEnded = true;
         }
     }
 
-    public void Observe(Observation observation) => observations.Enqueue(observation);
+    public void Observe(Observation observation) => log.Add(observation);
 
     /// <summary>The argument of a message, timer or effect that this run stores.</summary>
     public Job WorkOf(string path, Instruction one) =>
@@ -64,10 +64,15 @@ internal sealed class Execution(ProgramHost host, RunStart start, RunTicket tick
 
     private Task ExecuteAsync(string path, Instruction one, Branch branch) => one.Op switch
     {
-        Op.Call or Op.Keyed or Op.Read or Op.Exists or Op.List => AskAsync(path, one, branch),
+        >= Op.Call and <= Op.List => AskAsync(path, one, branch),
         Op.Do => RunBlockAsync(path, one.Body, branch),
         Op.Try => TryAsync(path, one, branch),
-        Op.Together => Task.WhenAll(Instruction.Unroll(path, one.Body).Select(inner => ExecuteAsync(inner.Path, inner.Instruction, branch with { }))),
+        Op.Compensate => CompensateAsync(path, one, branch),
+        Op.If => IfAsync(path, one, branch),
+        Op.Together => Task.WhenAll(Fork(path, one, branch)),
+        Op.Race => RaceAsync(path, one, branch),
+        Op.Parallel => ParallelAsync(path, one, branch),
+        Op.Within => WithinAsync(path, one, branch),
         Op.Abandon => Task.FromResult(TryAsync(path, one, branch with { })),
         Op.As => RunBlockAsync(path, one.Body, branch with { Client = ClientOf(one.Name), Tenant = one.Name }),
         Op.Wait => Task.Delay(one.Duration, host.Time, token),
@@ -82,18 +87,6 @@ internal sealed class Execution(ProgramHost host, RunStart start, RunTicket tick
         ? host.Client.For(new ClaimsPrincipal(new ClaimsIdentity([new("tenant", tenant)], "test")))
         : host.Client.For(new EntityCallContext { Tenant = tenant });
 
-    private async Task TryAsync(string path, Instruction one, Branch branch)
-    {
-        try
-        {
-            await RunBlockAsync(path, one.Body, branch);
-        }
-        catch (Exception failure) when (failure is EntityException or DeclinedException or InvalidDataException)
-        {
-            branch.Input += " try=failed";
-        }
-    }
-
     private async Task ExecuteOwnAsync(string path, Instruction one, Branch branch)
     {
         if (await own(path, one) is not { } result)
@@ -101,12 +94,16 @@ internal sealed class Execution(ProgramHost host, RunStart start, RunTicket tick
         Observe(new(path, one.Op, one.Name, result));
         if (one.Op == Op.NewId)
             branch.Input += $" newid={result[..8]}";
+        if (one.Op == Op.Value)
+            branch.Input += $" value={result}";
     }
 
     /// <summary>Sends a request to an entity. The later calls of the branch depend on its result.</summary>
     private async Task AskAsync(string path, Instruction one, Branch branch)
     {
         var asked = new Observation(path, one.Op, one.Name, "") { Number = one.Number, Input = branch.Input };
+        if (one.Op is Op.Call or Op.Keyed or Op.Peek)
+            log.AddCall(path);
         try
         {
             var answered = await SendAsync(asked, one, branch);
@@ -123,6 +120,11 @@ internal sealed class Execution(ProgramHost host, RunStart start, RunTicket tick
             Observe(asked with { Result = failure.Message, Failure = nameof(Op.Decline), MayHaveRun = true });
             throw;
         }
+        finally
+        {
+            if (start.Role is not (Role.Client or Role.Effect) && !branch.IsOnPool && !hasEnded)
+                threads.Check();
+        }
     }
 
     private async Task<Observation> SendAsync(Observation asked, Instruction one, Branch branch)
@@ -133,9 +135,9 @@ internal sealed class Execution(ProgramHost host, RunStart start, RunTicket tick
         if (one.Op == Op.List)
             return asked with { Result = $"{await new Target(host.Client, one.Name).IsListedAsync(one.Number)}" };
         var target = new Target(branch.Client, one.Name);
-        if (one.Op == Op.Read)
+        if (one.Op.IsRead())
         {
-            var reading = await target.ReadAsync(one.Number);
+            var reading = await (one.Op == Op.Peek ? target.PeekAsync(branch.Input, one.Number) : target.ReadAsync(one.Number));
             return asked with { Result = $"{reading.View.Head}", View = reading.View };
         }
 
@@ -154,5 +156,8 @@ internal sealed class Execution(ProgramHost host, RunStart start, RunTicket tick
     private sealed record Branch(EntityClient Client, string? Tenant)
     {
         public string Input { get; set; } = "";
+
+        /// <summary>Whether it has left the context of its run for the thread pool.</summary>
+        public bool IsOnPool { get; init; }
     }
 }

@@ -37,7 +37,7 @@ public abstract partial class Interpreter
             _ => Schedule<T>(one.Name, Recurrence.Cron($"*/{Math.Max(1, one.Duration.Seconds)} * * * * *", Zone, MissedOccurrences.Skip)),
         });
 
-    private async Task<string?> ExecuteAsync(Execution run, string path, Instruction one)
+    private async Task<string?> ExecuteAsync(Execution run, string path, Instruction one, string? firingTimer)
     {
         switch (one.Op)
         {
@@ -61,6 +61,13 @@ public abstract partial class Interpreter
                 return null;
             case Op.NewId:
                 return $"{NewId()} {TurnId}";
+            case Op.Renew:
+                return $"{TryRenew(one.Name)}";
+            case Op.Value:
+                return $"{State.Value}";
+            case var op when op.IsTimer():
+                SetTimer(one, run.WorkOf(path, one), isFiring: one.Name == firingTimer);
+                return null;
             case Op.Publish:
                 Publish(Job.WorkOf(path, run.Id));
                 return $"{LastEvent}";
@@ -92,23 +99,44 @@ public abstract partial class Interpreter
             case Op.Send:
                 WithHandler(one, Send<Lasting>(one.Name)).Receive(job);
                 break;
+            case Op.Stray:
+                Unreadable.Send(argument => WithHandler(one, Send<Witness>(one.Name)).Misread(job, argument));
+                break;
             case Op.Disarm:
                 CancelTimer(one.Name);
+                State.Timers.Remove(one.Name);
                 break;
             case Op.Cancel:
                 CancelEffect(State.Effects.GetValueOrDefault(one.Name));
-                break;
-            case var op when op.IsTimer():
-                TimeSpan? interval = op.IsRecurring() ? one.Duration : null;
-                Arm(one, job with { Timer = one.Name, Since = Now - (EarlierOccurrences * interval), Until = Now + (Occurrences * interval) });
                 break;
             default:
                 throw new NotSupportedException($"A turn cannot execute '{one}'.");
         }
     }
 
+    private void SetTimer(Instruction one, Job job, bool isFiring)
+    {
+        TimeSpan? interval = one.Op.IsRecurring() ? one.Duration : null;
+        job = job with { Timer = one.Name, Since = Now - (EarlierOccurrences * interval), Until = Now + (Occurrences * interval) };
+        Arm(one, job);
+        // The occurrence of a replaced timer cannot set that name, and does not learn it. The state must list only timers that are set.
+        if (interval is null || isFiring)
+            State.Timers.Remove(one.Name);
+        else
+            State.Timers[one.Name] = new($"{one}", job);
+    }
+
+    /// <summary>A timer has the context of the turn that sets it, so only its own tenant can set it again as it is.</summary>
+    private bool TryRenew(string name)
+    {
+        if (!State.Timers.TryGetValue(name, out var timer) || timer.Job.Tenant != CallContext.Tenant)
+            return false;
+        Arm(BlockParser.Parse(timer.Code)[0], timer.Job);
+        return true;
+    }
+
     private EntitySender<T> WithHandler<T>(Instruction one, EntitySender<T> sender)
-        where T : Interpreter => one.Has(Op.OnFailure) ? sender.OnFailure(Failed) : sender;
+        where T : Entity => one.Has(Op.OnFailure) ? sender.OnFailure(Failed) : sender;
 
     private Guid StartEffect(Instruction one, Job job)
     {

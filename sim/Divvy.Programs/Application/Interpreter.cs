@@ -52,6 +52,9 @@ public abstract partial class Interpreter(ProgramHost host) : Entity<Interpreter
     [ReadOnly]
     public async Task<Reading> Read(int padding) => new(View() with { Items = await ScanAsync() }, new('.', padding));
 
+    /// <summary>Changes nothing, like a <c>TryTake</c> that finds no stock. The input only makes the call depend on earlier results.</summary>
+    public Task<Reading> Peek(string input, int padding) => Read(padding);
+
     public void Erase() => DeleteEntity();
 
     protected override Task OnActivatedAsync(CancellationToken cancellationToken)
@@ -89,7 +92,7 @@ public abstract partial class Interpreter(ProgramHost host) : Entity<Interpreter
         await execution.RunAsync((path, one) =>
         {
             mayVanish |= one.Op is Op.Clear or Op.Delete;
-            return ExecuteAsync(execution, path, one);
+            return ExecuteAsync(execution, path, one, start.Role == Role.Timer ? start.Job.Timer : null);
         });
         // In a class that expires, a new state must always mean a deletion.
         if (Expiring.Has(Key))

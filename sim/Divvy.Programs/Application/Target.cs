@@ -20,6 +20,8 @@ internal readonly struct Target(EntityClient client, string key)
 
     public Task<Reading> ReadAsync(int padding) => Expires ? AsExpiring.ReadAsync(padding) : AsLasting.ReadAsync(padding);
 
+    public Task<Reading> PeekAsync(string input, int padding) => Expires ? AsExpiring.PeekAsync(input, padding) : AsLasting.PeekAsync(input, padding);
+
     public Task<bool> ExistsAsync() => Expires ? client.ExistsAsync(AsExpiring) : client.ExistsAsync(AsLasting);
 
     public Task<bool> IsListedAsync(int pageSize) => Expires ? IsListedAsync(AsExpiring, pageSize) : IsListedAsync(AsLasting, pageSize);

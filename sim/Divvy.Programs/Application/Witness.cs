@@ -1,4 +1,5 @@
 using Divvy.Entities;
+using Divvy.Programs.Recording;
 
 namespace Divvy.Programs.Application;
 
@@ -8,6 +9,9 @@ public sealed class Witness : Entity<Dictionary<long, DateTimeOffset>>
 {
     [RetryPolicy(Attempts = int.MaxValue, MaxDelay = "2s")]
     public void Note(long run) => State[run] = Now;
+
+    /// <summary>Never runs, because its argument cannot be read.</summary>
+    public void Misread(Job job, Unreadable argument) => throw new NotSupportedException($"{Key} has read {argument} for {job.Path}.");
 
     public void Erase() => DeleteEntity();
 }

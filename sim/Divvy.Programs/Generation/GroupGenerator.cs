@@ -72,8 +72,11 @@ internal sealed class GroupGenerator
         Op.Remove or Op.Empty or Op.Scan => [Op.Put],
         Op.Take => [Op.Append],
         Op.Watch => [Op.Publish],
+        Op.Renew => [Op.Every, Op.Each, Op.Renew, Op.Wait],
         Op.Together => [Op.Call, Op.Do],
-        Op.Do or Op.Try or Op.Abandon or Op.As => [Op.Call],
+        Op.Race or Op.Parallel or Op.Compensate or Op.Peek => [Op.Call, Op.Send],
+        Op.If or Op.Value => [Op.Call, Op.Set],
+        _ when op.IsControl() => [Op.Call],
         _ => [],
     };
 
@@ -103,7 +106,7 @@ internal sealed class GroupGenerator
             place = place with { Entity = entity };
         }
 
-        if (!place.IsRepeated && !op.IsHandler() && !op.IsRecurring() && op is not (Op.Wait or Op.Read or Op.List) && random.Chance(repeatChance))
+        if (!place.IsRepeated && !op.IsHandler() && !op.IsRecurring() && op is not (Op.Wait or Op.Read or Op.Peek or Op.List) && random.Chance(repeatChance))
         {
             var isSpread = one.Name is not "" && random.Chance(op.NamesEntity() ? 0.4 : 0.8);
             // Only messages and items fit into a turn in greater numbers.
@@ -114,34 +117,83 @@ internal sealed class GroupGenerator
             place = place with { Times = one.Times };
         }
 
-        return one with { Body = DrawBody(op, Enter(op, place), sender) };
+        one = one with { Body = DrawBody(op, Enter(op, place), sender) };
+        return op.IsRecurring() && random.Chance(0.15) ? WithRenewal(one) : one;
     }
 
     private static Place Enter(Op op, Place place) => place with
     {
         Depth = place.Depth + 1,
         Times = op.IsRecurring() ? 4 * place.Times : place.Times,
-        IsCaught = op == Op.Try || (place.IsCaught && op is Op.Do or Op.Together or Op.Abandon or Op.As),
+        IsCaught = op is Op.Try or Op.Compensate or Op.Parallel || (place.IsCaught && op.IsControl()),
+        IsConcurrent = op.IsConcurrent() || (place.IsConcurrent && op.IsControl()),
+        IsDetached = op is Op.Abandon or Op.Within or Op.Parallel || (place.IsDetached && op.IsControl()),
     };
+
+    private static bool DependsOnReplay(Instruction one) => one.Op is Op.Together or Op.Race or Op.Parallel or Op.Peek or Op.If;
+
+    /// <summary>A branch that goes on only in a later run would take the identifiers and the recorded reads of another.</summary>
+    private static void EndAtFlaky(List<Instruction> body)
+    {
+        var count = body.FindIndex(one => one.FlattenOwn().Any(inner => inner.Op == Op.Flaky)) + 1;
+        if (count > 0)
+            body.RemoveRange(count, body.Count - count);
+    }
+
+    /// <summary>Has a recurring timer set itself again, with the same or another schedule and other arguments.</summary>
+    private Instruction WithRenewal(Instruction timer)
+    {
+        var successor = random.Chance(0.7) ? timer : timer with { Op = random.Pick(Op.Every, Op.Each), Number = random.Pick(100, 1000) };
+        return timer with { Body = [.. timer.Body, random.Chance(0.3) ? new(Op.Renew, timer.Name) : successor] };
+    }
+
+    /// <summary>Two calls, of which the second depends on the order in which concurrent branches get their replies.</summary>
+    private Instruction DrawOrderedBranch(Place place)
+    {
+        var inner = Enter(Op.Do, place);
+        return new(Op.Do) { Body = [Draw(random.Pick(Op.Call, Op.Read), inner), new(Op.NewId), Draw(Op.Call, inner)] };
+    }
+
+    /// <summary>A step that often fails or has a time limit, and the call that undoes it.</summary>
+    private List<Instruction> DrawCompensated(Place place)
+    {
+        var step = Draw(Op.Call, place);
+        if (step.Op == Op.Call && !place.IsCrowded && random.Chance(0.5))
+            step = step with { Body = [.. step.Body, new(Op.Flaky, "", 1)] };
+        if (mix.Enabled.Contains(Op.Within) && random.Chance(0.5))
+            step = new(Op.Within, "", DrawNumber(Op.Within, place)) { Body = [step] };
+        return [step, Draw(Op.Call, place) with { Times = 1 }];
+    }
+
+    private bool Allows(Op op, Place place) => place.Allows(op) && (op != Op.NewId || !place.IsConcurrent || mix.Enabled.Contains(Op.Race));
 
     private List<Instruction> DrawBody(Op owner, Place place, int? sender)
     {
-        var allowed = Grammar.BodyOf(owner).Where(op => !op.IsHandler() && place.Allows(op)).ToList();
+        var allowed = Grammar.BodyOf(owner).Where(op => !op.IsHandler() && Allows(op, place) && !mix.Excluded.Contains(op)).ToList();
         List<Instruction> body = [];
         if (allowed.Count == 0)
-            return body;
+            return owner == Op.Stray && random.Chance(0.7) ? [Draw(Op.OnFailure, place with { Entity = sender })] : body;
         if (random.Chance(owner.IsEffect() || place.IsRepeated ? 0.4 : 0.1))
             body.Add(Draw(Op.Wait, place));
         for (var count = random.Next(owner.IsEffect() ? 0 : 1, 4); count > 0 && budget > 0; count--)
             body.Add(Draw(DrawOp(allowed), place));
+        if (owner is Op.Together or Op.Race && !place.IsCrowded && place.Allows(Op.Call) && Allows(Op.NewId, place) && random.Chance(0.25))
+            body.AddRange([DrawOrderedBranch(place), DrawOrderedBranch(place)]);
         // Concurrency needs two, and sequences of calls are what can interleave.
-        while (owner is Op.Together or Op.Do && body.Count < 2 && !place.IsCrowded && place.Allows(Op.Call))
-            body.Add(Draw(owner == Op.Together && random.Chance(0.3) ? Op.Do : Op.Call, place));
+        while (owner is Op.Together or Op.Race or Op.Parallel or Op.Do && body.Count < 2 && !place.IsCrowded && place.Allows(Op.Call))
+            body.Add(Draw(owner != Op.Do && random.Chance(0.3) ? Op.Do : Op.Call, place));
+        if (owner == Op.Compensate && place.Allows(Op.Call))
+            body.AddRange(DrawCompensated(place));
+        // What a turn decides matters only if a call follows.
+        if (body is [.., { Op: Op.Race or Op.Value }] && place.Allows(Op.Call))
+            body.Add(Draw(Op.Call, place));
         if (body.Find(one => one.Op.IsTimer() || one.Op.IsEffect()) is { Times: 1 } work && random.Chance(0.1))
             body.Add(new(work.Op.IsTimer() ? Op.Disarm : Op.Cancel, work.Name));
         // Code fails most often after it has done something.
-        if (place.Depth > 1 && place.Allows(Op.Flaky) && random.Chance(0.15))
+        if (place.Depth > 1 && place.Allows(Op.Flaky) && random.Chance(body.Exists(DependsOnReplay) ? 0.5 : 0.15))
             body.Add(Draw(Op.Flaky, place));
+        if (place.IsConcurrent && owner is not (Op.Together or Op.Race))
+            EndAtFlaky(body);
         foreach (var handler in Grammar.BodyOf(owner).Where(op => op.IsHandler() && mix.Enabled.Contains(op) && random.Chance(0.4)))
             body.Add(Draw(handler, place with { Entity = sender }));
         return body;
@@ -151,7 +203,7 @@ internal sealed class GroupGenerator
     /// Sometimes it calls itself, which must fail at once.</summary>
     private int? DrawEntity(Op op, Place place)
     {
-        if (place.Entity is not { } own || op is not (Op.Call or Op.Keyed or Op.Read))
+        if (place.Entity is not { } own || op is not (Op.Call or Op.Keyed or Op.Read or Op.Peek))
             return random.Pick(0, 0, 0, 1, 2);
         if (!place.IsRepeated && random.Chance(0.03))
             return own;
@@ -163,7 +215,7 @@ internal sealed class GroupGenerator
         Op.Put or Op.Remove => $"k{random.Next(6)}",
         Op.Effect or Op.Ordered or Op.Cancel => random.Pick("e", "e", "f"),
         Op.As or Op.Request => random.Pick("ann", "bob"),
-        _ when op.IsTimer() || op == Op.Disarm => random.Pick("t", "t", "u"),
+        _ when op.IsTimer() || op is Op.Disarm or Op.Renew => random.Pick("t", "t", "u"),
         _ => "",
     };
 
@@ -171,7 +223,9 @@ internal sealed class GroupGenerator
     {
         Op.Set => random.Chance(mix.RejectedShare) ? -1 : random.Next(5),
         Op.Put or Op.Append => random.Pick(0, 700, 2000),
-        Op.Read => place.IsRepeated ? 0 : random.Pick(0, 0, 5000, 40_000),
+        Op.If => random.Pick(0, 0, 1),
+        Op.Within => random.Pick(100, 1000, 3000),
+        Op.Read or Op.Peek => place.IsRepeated ? 0 : random.Pick(0, 0, 5000, 40_000),
         Op.List => random.Pick(0, 40),
         Op.After => random.Pick(0, 300, 2000, 5000, 12_000),
         Op.Every or Op.Each or Op.Cron => random.Pick(100, 1000, 4000),
@@ -190,6 +244,12 @@ internal sealed class GroupGenerator
     /// <param name="IsCaught">Its exception would be caught in the same run.</param>
     private sealed record Place(int? Entity = null, int Depth = 0, int Times = 1, bool IsCaught = false)
     {
+        /// <summary>Other branches of its run can be in progress.</summary>
+        public bool IsConcurrent { get; init; }
+
+        /// <summary>It can run on another thread, or after the end of its run.</summary>
+        public bool IsDetached { get; init; }
+
         public bool IsRepeated => Times > 1;
 
         public bool IsCrowded => Times > 6;
@@ -198,6 +258,7 @@ internal sealed class GroupGenerator
         {
             // The manual requires that each run makes the same calls.
             Op.Flaky when IsCaught => false,
+            Op.NewId or Op.Race when IsDetached => false,
             Op.Flaky or Op.Throw or Op.List => !IsCrowded,
             _ when op.IsRecurring() => !IsRepeated,
             _ => Depth <= MaxDepth || Grammar.BodyOf(op).Count == 0,

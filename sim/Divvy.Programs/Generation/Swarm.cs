@@ -10,6 +10,9 @@ public static class Swarm
 {
     private const int GroupsPerRound = 100_000;
 
+    /// <summary>Release 0.4.0 does not repeat the order of replies, replays calls that have changed nothing, and drops work in silence.</summary>
+    private static readonly Op[] beyondFormerRelease = [Op.Race, Op.Parallel, Op.Within, Op.Compensate, Op.Peek, Op.Stray];
+
     public static Settings DrawSettings(ulong seed)
     {
         var random = RandomOf(seed, "settings");
@@ -37,9 +40,14 @@ public static class Swarm
         var random = RandomOf(seed, "steps");
         var lengthMs = Math.Max(1, (int)options.Length.TotalMilliseconds);
         var enabled = random.Subset(Enum.GetValues<Op>().Where(op => options.IsSimulated || !op.NeedsSimulator()), random.Pick(0.5, 0.7, 1));
+        var excluded = options.HasFormerRelease ? beyondFormerRelease : [];
+        enabled.RemoveAll(excluded.Contains);
         // What all groups favor makes a backlog of its kind, which unrelated entities then share.
         var common = random.Subset(enabled.Intersect([Op.Set, Op.Put, Op.Send, Op.After, Op.Effect, Op.Read, Op.Together]), 0.25);
-        var mix = new Mix(enabled, common, RejectedShare: common.Contains(Op.Set) ? random.Pick(0.1, 0.9) : random.Pick(0, 0.3));
+        var mix = new Mix(enabled, common, RejectedShare: common.Contains(Op.Set) ? random.Pick(0.1, 0.9) : random.Pick(0, 0.3))
+        {
+            Excluded = excluded,
+        };
         List<Step> programs = [];
         for (var group = options.Round * GroupsPerRound; programs.Count < options.Programs; group++)
             programs.AddRange(new GroupGenerator(random, mix, group).Draw(lengthMs));
@@ -50,13 +58,13 @@ public static class Swarm
         commands.RemoveAll(op => op is not (Op.Retry or Op.Drop or Op.Rebuild or Op.Rewind) && (isCalm || random.Chance(0.5)));
         var faults = isCalm ? [] : DrawFaults(random, settings, options, programs);
         // Operators act most when something is wrong.
-        var operations = DrawCommands(random, commands, lengthMs)
+        var operations = DrawCommands(random, commands, options)
             .ConvertAll(step => faults.Count > 0 && random.Chance(0.3) ? step with { AtMs = random.Pick(faults).AtMs + random.Next(1000) } : step);
         List<Step> steps = [.. programs.Concat(faults).Concat(operations).OrderBy(step => step.AtMs)];
         if (enabled.Contains(Op.Later) && random.Chance(0.3))
         {
             // On another day, some of the same programs run again, and parked work may be retried.
-            var again = random.Subset(programs, 0.3).Concat(DrawCommands(random, commands.Intersect([Op.Retry]), lengthMs));
+            var again = random.Subset(programs, 0.3).Concat(DrawCommands(random, commands.Intersect([Op.Retry]), options));
             steps.Add(new(0, new(Op.Later)));
             steps.AddRange(again.Select(step => step with { AtMs = step.AtMs / 4 }).OrderBy(step => step.AtMs));
         }
@@ -69,8 +77,9 @@ public static class Swarm
 
     private static string DrawNode(Random random) => $"n{random.Next(1, 4)}";
 
-    private static List<Step> DrawCommands(Random random, IEnumerable<Op> commands, int lengthMs)
+    private static List<Step> DrawCommands(Random random, IEnumerable<Op> commands, SwarmOptions options)
     {
+        var lengthMs = Math.Max(1, (int)options.Length.TotalMilliseconds);
         List<Step> steps = [];
         foreach (var op in commands)
         {
@@ -83,6 +92,8 @@ public static class Swarm
                 {
                     Op.Move => new(op, DrawNode(random), random.Next(8)),
                     Op.Split or Op.Merge => new(op, "", random.Next(8)),
+                    // A cron timer skips what is more than a minute late.
+                    Op.Pause when options.IsSimulated && random.Chance(0.15) => new(op, "", 65_000),
                     Op.Pause => new(op, "", random.Pick(500, 3000, 12_000)),
                     _ => new(op),
                 }));

@@ -8,10 +8,9 @@ public static class Grammar
 
     /// <summary>Those that need no entity, and can run concurrently.</summary>
     private static readonly Op[] calling =
-        [Op.Call, Op.Keyed, Op.Read, Op.Exists, Op.List, Op.Do, Op.Try, Op.Together, Op.Abandon, Op.As, .. failing];
+        [.. Between(Op.Call, Op.NewId), .. Between(Op.Do, Op.As).Except([Op.If]), .. failing];
 
-    private static readonly Op[] inRequest = [Op.NewId, .. calling];
-    private static readonly Op[] inTurn = [.. Between(Op.Set, Op.Cancel), .. inRequest];
+    private static readonly Op[] inTurn = [.. Between(Op.Set, Op.Cancel), Op.Value, Op.If, .. calling];
     private static readonly Op[] inWork = [Op.OnFailure, .. inTurn];
     private static readonly Op[] inEffect = [Op.Read, .. failing, .. handlers];
 
@@ -29,9 +28,9 @@ public static class Grammar
     {
         Op.Call or Op.Keyed or Op.Batch or Op.Record or Op.OnResult or Op.OnFailure => inTurn,
         Op.Send or Op.After or Op.Every or Op.Each or Op.Cron => inWork,
+        Op.Stray => [Op.OnFailure],
         Op.Effect or Op.Ordered => inEffect,
-        Op.Request => inRequest,
-        Op.Do or Op.Try or Op.Together or Op.Abandon or Op.As => calling,
+        Op.Request or (>= Op.Do and <= Op.As) => calling,
         _ => [],
     };
 
@@ -41,9 +40,17 @@ public static class Grammar
 
     public static bool IsEffect(this Op op) => op is Op.Effect or Op.Ordered;
 
-    public static bool StoresWork(this Op op) => op == Op.Send || op.IsTimer() || op.IsEffect();
+    public static bool StoresWork(this Op op) => op is Op.Send or Op.Stray || op.IsTimer() || op.IsEffect();
 
     public static bool IsCall(this Op op) => op is Op.Call or Op.Keyed;
+
+    public static bool IsRead(this Op op) => op is Op.Read or Op.Peek;
+
+    /// <summary>Whether the run that executes it also executes its body.</summary>
+    public static bool IsControl(this Op op) => op is >= Op.Do and <= Op.As;
+
+    /// <summary>Whether its body can run beside other code of the same run.</summary>
+    public static bool IsConcurrent(this Op op) => op is >= Op.Together and <= Op.Abandon;
 
     public static bool IsHandler(this Op op) => op is Op.OnResult or Op.OnFailure;
 
@@ -52,7 +59,7 @@ public static class Grammar
     public static bool NeedsSimulator(this Op op) => op is Op.Migrate or Op.Later or >= Op.OneWay;
 
     public static bool NamesEntity(this Op op) =>
-        op is Op.Send or Op.Call or Op.Keyed or Op.Read or Op.Exists or Op.List or Op.Watch or Op.Sync or Op.Batch or Op.Record;
+        op is Op.Send or Op.Stray or (>= Op.Call and <= Op.List) or Op.Watch or Op.Sync or Op.Batch or Op.Record;
 
     /// <summary>Returns why an instruction cannot be a step; null: it can.</summary>
     public static string? ErrorOf(Instruction step) => ErrorOf(step, [.. Programs, .. Commands, .. Faults], "as a step");
@@ -62,7 +69,7 @@ public static class Grammar
         var word = Instruction.WordOf(one.Op);
         if (!allowed.Contains(one.Op))
             return $"'{word}' cannot stand {place}";
-        if (one.Name is "" && (one.Op.NamesEntity() || one.Op.IsTimer() || one.Op is Op.Disarm or Op.Request or Op.As))
+        if (one.Name is "" && (one.Op.NamesEntity() || one.Op.IsTimer() || one.Op is Op.Disarm or Op.Renew or Op.Request or Op.As))
             return $"'{word}' needs a name";
         var mayNameNode = one.Op == Op.Move || (one.Op.IsFault() && one.Op != Op.FullShard);
         if (mayNameNode && one.Name is not ("" or ['n', >= '1' and <= '9']))

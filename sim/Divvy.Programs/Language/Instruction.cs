@@ -33,6 +33,9 @@ public sealed record Instruction(Op Op, string Name = "", int Number = 0)
     /// <summary>This instruction and all that are nested in it.</summary>
     public IEnumerable<Instruction> Flatten() => Body.SelectMany(inner => inner.Flatten()).Prepend(this);
 
+    /// <summary>This instruction and the nested ones that the same run executes.</summary>
+    public IEnumerable<Instruction> FlattenOwn() => Op.IsControl() ? Body.SelectMany(inner => inner.FlattenOwn()).Prepend(this) : [this];
+
     public bool Has(Op op) => Body.Any(inner => inner.Op == op);
 
     public override string ToString()

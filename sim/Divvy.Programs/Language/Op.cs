@@ -40,6 +40,9 @@ public enum Op
     /// <summary>Sends BODY to the entity NAME as a message.</summary>
     Send,
 
+    /// <summary>Sends the witness of NAME a message that it cannot read. That is parked, even if BODY has a failure handler.</summary>
+    Stray,
+
     /// <summary>Sets the timer NAME, which runs BODY once after N.</summary>
     After,
 
@@ -57,6 +60,9 @@ public enum Op
 
     /// <summary>Cancels the timer NAME.</summary>
     Disarm,
+
+    /// <summary>Sets the recurring timer NAME again, with the schedule and the arguments that it has.</summary>
+    Renew,
 
     /// <summary>Starts an effect that runs BODY, and keeps its identifier under NAME.</summary>
     Effect,
@@ -82,6 +88,9 @@ public enum Op
     /// <summary>Reads the entity NAME. The reply has N bytes of padding.</summary>
     Read,
 
+    /// <summary>Like <see cref="Read"/>, with a method that is not read-only but changes nothing.</summary>
+    Peek,
+
     /// <summary>Asks whether the entity NAME exists.</summary>
     Exists,
 
@@ -91,14 +100,32 @@ public enum Op
     /// <summary>Creates identifiers.</summary>
     NewId,
 
+    /// <summary>Makes the state's value an argument of the following calls.</summary>
+    Value,
+
     /// <summary>Runs BODY.</summary>
     Do,
 
     /// <summary>Runs BODY, and continues if it fails.</summary>
     Try,
 
+    /// <summary>Runs BODY without its last instruction. If that fails, it runs the last one, and throws the failure again.</summary>
+    Compensate,
+
+    /// <summary>Runs BODY if the state's value is N.</summary>
+    If,
+
     /// <summary>Runs the instructions of BODY concurrently, and awaits all of them.</summary>
     Together,
+
+    /// <summary>Like <see cref="Together"/>. The order in which they end is an argument of the following calls.</summary>
+    Race,
+
+    /// <summary>Runs the instructions of BODY with <c>Parallel.ForEachAsync</c>, two at a time.</summary>
+    Parallel,
+
+    /// <summary>Starts BODY, and throws an exception if it has not ended after N.</summary>
+    Within,
 
     /// <summary>Starts BODY, and does not await it.</summary>
     Abandon,

@@ -7,7 +7,7 @@ using Divvy.Programs.Recording;
 namespace Divvy.Programs.Model;
 
 /// <summary>Every case in which the model accepts an outcome that one of its rules would otherwise report.</summary>
-/// <remarks>Each allowance can hide a fault, so each begins with the rule or limit that justifies it. The rules E1 to E30
+/// <remarks>Each allowance can hide a fault, so each begins with the rule or limit that justifies it. The rules E1 to E34
 /// are in docs/design/entities.md, and D1 to D8 in docs/design/database.md. "Recorder" marks a limit of what the model can
 /// observe, or a tolerance that is the tester's own choice. After you widen an allowance, run the mutants.</remarks>
 internal static partial class Allowances
@@ -131,7 +131,8 @@ internal static partial class Allowances
             "TimedOut" or "Unavailable" => IsBusy(evidence, call.Name),
             "Full" => MayFindTheStoreFull(history, caller),
             // Code that runs again is stopped in this way, which the rules of reruns check. A client runs only once.
-            "OutcomeUnknown" => caller.Role != Role.Client || MayHaveLostItsOutcome(evidence, call) || IsBusy(evidence, call.Name),
+            "OutcomeUnknown" => caller.Role != Role.Client || MayHaveLostItsOutcome(evidence, call) || IsBusy(evidence, call.Name)
+                || (callees.Count > 1 && history.MayTakeAnotherPath(callees)),
             _ => false,
         };
     }
@@ -184,7 +185,7 @@ internal static partial class Allowances
 
         // The recorder does not see when an interrupted run has ended, or a call that was not awaited.
         static TimeSpan LastRequestOf(Run run) =>
-            run.End is null || run.Start.Code.Contains(Instruction.WordOf(Op.Abandon)) ? run.Ended + callTimeout : run.Ended;
+            run.End is null || run.Uses(Op.Abandon, Op.Within) ? run.Ended + callTimeout : run.Ended;
     }
 
     /// <summary>EntityOptions.MaxOutbox: an outbox holds that many messages and calls of handlers. So the entity must have had that many.</summary>
@@ -192,7 +193,7 @@ internal static partial class Allowances
     {
         var since = turn.Began - evidence.History.TimeToRemoveWork();
         var started = evidence.Work.Values.Where(work => work.Parent?.Entity == turn.Entity && work.Parent.Id < turn.Id);
-        var messages = started.Count(work => work.Op == Op.Send ? MayBePending(work, since, turn.Ended) : work.Handlers.Exists(run => run.Ended >= since));
+        var messages = started.Count(work => work.Op is Op.Send or Op.Stray ? MayBePending(work, since, turn.Ended) : work.Handlers.Exists(run => run.Ended >= since));
         var notes = evidence.Turns[turn.Entity].Count(other => other.IsCommitted && other.Id < turn.Id && other.Ended >= since && SendsNote(other));
         return messages + notes >= evidence.History.Settings.Outbox;
 
@@ -217,7 +218,7 @@ internal static partial class Allowances
     private static bool MayFindTheStoreFull(History history, Run caller)
     {
         var instructions = history.Runs.Where(run => run.Began <= caller.Ended).SelectMany(run => run.OwnInstructions).Select(one => one.Instruction);
-        var bytes = instructions.Sum(one => BytesPerInstruction + (one.Op is Op.Put or Op.Append or Op.Read ? one.Number : 0L));
+        var bytes = instructions.Sum(one => BytesPerInstruction + (one.Op is Op.Put or Op.Append or Op.Read or Op.Peek ? one.Number : 0L));
         return bytes >= Math.Max(1 << 20, ((long)history.Settings.Megabytes << 20) / history.Settings.Shards);
     }
 
@@ -230,14 +231,58 @@ internal static partial class Allowances
     /// <summary>Recorder: in real time, a run ends a little after its block, for example when its response is written.</summary>
     public static TimeSpan TimeToReturn(this History history) => TimeSpan.FromMilliseconds(history.HasVirtualTime ? 0 : 150);
 
-    /// <summary>docs/guides/entity-calls.md, Code that runs again: reads are matched by their content, so a branch that is new
-    /// in a run can take the recorded reply of another. The run is then stopped before its next call.</summary>
-    public static bool MayHaveTakenAnotherRead(Run earlier, Run later, Observation call)
+    /// <summary>E33: after an exception, other turns run, so code that decides by the state can make other calls. E32: only the
+    /// order of calls is repeated, and not that of timers or of the thread pool. Either stops the run, and repeats no effect.</summary>
+    public static bool MayTakeAnotherPath(this History history, IEnumerable<Run> runs)
     {
-        var recorded = earlier.Observations.Where(one => one.Op is Op.Read or Op.Exists or Op.List).ToList();
-        var added = later.Observations.ExceptBy(earlier.Observations.Select(one => one.Path), one => one.Path);
-        return call.Failure == nameof(Entities.EntityFailure.OutcomeUnknown)
-            && added.Any(read => recorded.Exists(one => one.Op == read.Op && one.Name == read.Name));
+        var first = runs.First();
+        if (first.Uses(Op.If, Op.Value) && runs.Any(run => run.Start.Found!.Value != first.Start.Found!.Value))
+            return true;
+        var branches = first.Outline.Where(one => one.Op.IsConcurrent()).SelectMany(one => one.Body).SelectMany(one => one.FlattenOwn()).ToList();
+        var dependsOnOrder = first.Uses(Op.Race, Op.Within) || branches.Exists(one => one.Op == Op.NewId);
+        return (dependsOnOrder && branches.Exists(one => one.Op is Op.Wait or Op.Within or Op.Parallel))
+            || (first.Uses(Op.Parallel) && !history.HasVirtualTime);
+    }
+
+    /// <summary>E32: a reply is made again if no change has followed it, so the identifiers that follow it can go to other instructions.</summary>
+    public static bool MayReorderIdentifiers(this Evidence evidence, Run earlier, Observation id) =>
+        earlier.Outline.Exists(one => one.Op.IsControl() && one.Has(Op.NewId)) && !evidence.HasActedOn(earlier, id);
+
+    /// <summary>Recorder: a replay takes no time only in the simulator, and only if its process is not suspended.</summary>
+    public static bool MayDelayReplay(this History history, Run run) => !history.HasVirtualTime || history.Happened(run.Began, run.Ended, Op.Freeze);
+
+    /// <summary>E32: a failure is final if a call begins after the code has caught it, or after a timer or the thread pool
+    /// has resumed another branch.</summary>
+    public static bool MayHaveMadeFailureFinal(Run run)
+    {
+        if (run.Uses(Op.Within, Op.Parallel) || (run.Uses(Op.Wait) && run.Outline.Exists(one => one.Op.IsConcurrent())))
+            return run.End!.Calls.Count > 1;
+        return run.Uses(Op.Try, Op.Compensate, Op.Abandon) && run.Observations.Any(seen => seen.Failure is not null && run.CallsAfter(seen).Any());
+    }
+
+    /// <summary>E32: a reply is replayed if a call has begun after it that is not known to have changed nothing.</summary>
+    public static bool MayHaveActedOn(Run run, Observation read)
+    {
+        // Equal reads can take each other's replies, and a run does not report a read that outlasts it.
+        var first = run.Observations.FirstOrDefault(seen => seen.Op == read.Op && seen.Name == read.Name);
+        if (first is null)
+            return run.End is null || run.Uses(Op.Abandon, Op.Within);
+        return run.CallsAfter(first).Any(path => !run.Observations.Any(seen => seen.Path == path && seen.View is not null));
+    }
+
+    /// <summary>E33: a run can have stored its end if it has thrown by itself, or has returned what a limit or an operator can reject.
+    /// A crash or a move has interrupted any other run that is not committed.</summary>
+    public static bool MayHaveEnded(this Evidence evidence, Run run)
+    {
+        var history = evidence.History;
+        if (run.IsCommitted || run.End is null)
+            return run.IsCommitted;
+        if (!run.HasReturned)
+            return !run.Error.StartsWith(nameof(TaskCanceledException), StringComparison.Ordinal) || history.MayHaveTimedOut(run);
+        return run.Block.Count > SmallTurn || history.MayHaveTimedOut(run) || MayFindTheOutboxFull(evidence, run)
+            || MayHaveTooManyEffects(evidence, run) || MayFindTheStoreFull(history, run)
+            || history.Happened(run.Began, run.Ended + commitTime, Op.FullStore, Op.FullShard, Op.Drop)
+            || history.MayTakeAnotherPath(evidence.Causes[run.Cause]);
     }
 
     /// <summary>D7: an owner can replay a lost call until it has noticed the failover. It stores nothing then.</summary>
@@ -249,9 +294,6 @@ internal static partial class Allowances
     public static bool MayLackRecordedReply(this History history, Run earlier, Run later, Observation repeat) =>
         (repeat.MayHaveRun && !history.IsCalm(earlier.Began, later.Ended))
         || (earlier.Ended - earlier.Began > TurnTimeout && repeat.Result.EndsWith("removed when the entity was deleted.", StringComparison.Ordinal));
-
-    /// <summary>docs/design/entities.md, Journals: a failure is held back until the run ends, but an interrupted run has not stored that.</summary>
-    public static bool MayReplayFailure(this History history, Run earlier, Run later) => !history.IsCalm(earlier.Began, later.Ended);
 
     // Stored work.
 
@@ -278,8 +320,30 @@ internal static partial class Allowances
     public static bool MayBeRetry(this Work work, Run run)
     {
         var earlier = work.Attempts.Concat(work.Handlers).Where(other => other.Cause == run.Cause && other.Id < run.Id).ToList();
-        return work.MayHaveFailed(earlier) && work.History.Happened(earlier[0].Began, run.Began, Op.Retry);
+        return (work.MayHaveFailed(earlier) || work.MayBeSetAside(earlier)) && work.History.Happened(earlier[0].Began, run.Began, Op.Retry);
     }
+
+    /// <summary>E33: an occurrence that has begun a call is handled or parked when its timer is removed, before its last attempt.</summary>
+    public static bool MayBeSetAside(this Work work, IEnumerable<Run> runs) =>
+        work.IsRemoved && runs.Any(run => run is { Role: Role.Timer, IsCommitted: false } && run.Uses(Op.Call, Op.Keyed, Op.Peek));
+
+    /// <summary>E34: an occurrence that was due still runs after its timer was replaced by a recurring one.</summary>
+    public static bool WasDueWhenReplaced(this Work timer, Run run) =>
+        timer.ReplacedBy is { } setter && run.Id > setter.Id && run.Start.DueAt <= setter.EndedByClock + timer.History.ClockError
+        && !timer.MayBeRetry(run);
+
+    /// <summary>E34: a timer that its own method sets again with the same schedule keeps its due time.</summary>
+    public static bool MayKeepDueTime(this Evidence evidence, Work timer) =>
+        timer.Parent!.Role == Role.Timer && evidence.Work.GetValueOrDefault(timer.Parent.Job.Work)?.Instruction is { } former
+        && former.Op.IsRecurring() && (former.Op, former.Name, former.Number) == (timer.Op, timer.Instruction.Name, timer.Instruction.Number);
+
+    /// <summary>E34: the interval of a timer that is not due begins again when it is set again.</summary>
+    public static bool MayRestartAt(this Work timer, DateTimeOffset time) =>
+        timer.RenewedBy.Exists(run => run.Start.Now - Slack <= time && time <= run.EndedByClock + Slack);
+
+    /// <summary>docs/guides/timers.md, When a timer fires: a timer with Skip does not fire more than a minute late.</summary>
+    public static bool MayBeSkipped(this Work timer, DateTimeOffset due, Run run) =>
+        timer.Op == Op.Cron && run.EndedByClock + timer.History.ClockError + Slack + timer.Instruction.Duration - due > TimeSpan.FromMinutes(1);
 
     /// <summary>E22: the runs of one cause can have been parked, and then dropped, cancelled or deleted with their entity.</summary>
     public static bool MayBeRemoved(this Evidence evidence, Work work, List<Run> runs)

@@ -19,14 +19,14 @@ internal sealed class CallRules(Evidence evidence)
         {
             if (seen.Failure is "TimedOut" && run.IsTurn && history.MayHaveTimedOut(run))
                 continue;
-            var isCycle = run.IsTurn && seen.Op is Op.Call or Op.Keyed or Op.Read && (seen.Name == run.Entity || run.Job.Callers.Contains(seen.Name));
+            var isCycle = run.IsTurn && seen.Op is Op.Call or Op.Keyed or Op.Read or Op.Peek && (seen.Name == run.Entity || run.Job.Callers.Contains(seen.Name));
             if (isCycle && seen.Failure is not "Cycle")
                 evidence.Report("cycles", "a call to its own chain has not failed at once", run, $"has got {seen.Failure} {seen.Result}");
             else if (seen.Failure is not null)
                 CheckFailure(run, seen, isCycle);
             else if (seen.Op.IsCall())
                 CheckResult(run, seen);
-            else if (seen.Op == Op.Read)
+            else if (seen.Op.IsRead())
                 CheckRead(run, seen);
             else if (seen.Op is Op.Exists or Op.List && run.Role == Role.Client)
                 CheckExistence(run, seen);

@@ -34,6 +34,8 @@ internal sealed class CommitOrder(Evidence evidence)
             evidence.Report("atomic", "a turn that has not returned is stored", run, run.Error);
         if (run.Start.Leak is { } leak)
             evidence.Report("isolation", $"a turn {leak}", run);
+        if (run.End?.ThreadFault is { } fault)
+            evidence.Report("threads", fault, run);
         if (run.Start.Tenant != run.Job.Tenant)
             evidence.Report("context", "a run has the wrong tenant", run, $"has '{run.Start.Tenant}' instead of '{run.Job.Tenant}'");
         if (evidence.Find(run.Job.Parent) is not { IsCommitted: false } parent)

@@ -122,6 +122,12 @@ internal sealed class EntityModel(Evidence evidence, string key)
             case Op.Publish:
                 Publish(run, path);
                 break;
+            case >= Op.After and <= Op.Renew when IsOfReplacedTimer(run, one.Name):
+                evidence.Work.GetValueOrDefault(Job.WorkOf(path, run.Id))?.IsRemoved = true;
+                break;
+            case Op.Renew when run.ResultOf(path) == bool.TrueString:
+                current.Timers.Renew(one.Name, run);
+                break;
             case >= Op.After and <= Op.Cron:
                 current.Timers.Set(evidence.Work[Job.WorkOf(path, run.Id)]);
                 break;
@@ -136,6 +142,10 @@ internal sealed class EntityModel(Evidence evidence, string key)
                 break;
         }
     }
+
+    /// <summary>An occurrence that was due when its timer was replaced cannot set or cancel the successor.</summary>
+    private bool IsOfReplacedTimer(Run run, string name) =>
+        run.Role == Role.Timer && run.Job.Timer == name && evidence.Work.GetValueOrDefault(run.Job.Work)?.WasDueWhenReplaced(run) == true;
 
     /// <summary>Sequence numbers are consecutive. They can jump after an import or a restore, and start again after a deletion.</summary>
     private void Publish(Run run, string path)

@@ -27,15 +27,34 @@ internal sealed partial class Evidence(History history)
 
     public IEnumerable<(Run Run, Observation Seen)> Observations => History.Runs.SelectMany(run => run.Observations.Select(seen => (run, seen)));
 
+    /// <summary>The runs of each turn or request, in their order.</summary>
+    public List<List<Run>> Reruns => field ??=
+    [
+        .. History.Runs.Where(run => run.Role is not (Role.Client or Role.Effect))
+            .GroupBy(run => (run.Job.Work, run.Cause, run.Job.Input), (_, same) => same.ToList()),
+    ];
+
+    /// <summary>The committed turns that a run's calls have caused, in this or another run of its cause.</summary>
+    public IEnumerable<Run> ChangesOf(Run run) =>
+        run.OwnInstructions.Where(one => one.Instruction.Op.IsCall()).SelectMany(one => Causes[one.Path]).Where(callee => callee.IsCommitted);
+
+    /// <summary>Whether a run has changed another entity after it had got a result.</summary>
+    public bool HasActedOn(Run run, Observation seen) => run.CallsAfter(seen).Any(path => run.Observations.Any(call =>
+        call.Path == path && call.Op.IsCall() && Find(call.Result) is { IsCommitted: true }));
+
     public Run? Find(long id) => runs.GetValueOrDefault(id);
 
     /// <summary>The run that a call or a read has returned.</summary>
     public Run? Find(string id) => long.TryParse(id, out var number) ? Find(number) : null;
 
-    public void Report(string check, string problem, Run run, string details = "")
+    public void Report(string check, string problem, Run run, string details = "") => Report(check, problem, run, details, [run]);
+
+    /// <summary>Reports a problem that any of several runs can have caused.</summary>
+    public void Report(string check, string problem, Run run, string details, IEnumerable<Run> involved)
     {
+        var isOfFormerRelease = involved.Any(one => one.Start.IsOfFormerRelease);
         var entity = run.Entity is "" && run.Observations is [var first, ..] ? first.Name : run.Entity;
-        Findings.Add(new(check, problem, entity, $"{run} {details}".TrimEnd()) { IsOfFormerRelease = run.Start.IsOfFormerRelease });
+        Findings.Add(new(check, problem, entity, $"{run} {details}".TrimEnd()) { IsOfFormerRelease = isOfFormerRelease });
     }
 
     public void CollectWork()

@@ -75,7 +75,7 @@ internal static class FeatureUse
             (Feature.OrderedEffect, hasRun && work.Op == Op.Ordered),
             (Feature.CancelledTimer, work.Op.IsTimer() && work.CancelledBy is { } canceller && !work.Attempts.Contains(canceller)),
             (Feature.CancelledEffect, work.Op.IsEffect() && work.CancelledBy is not null),
-            (Feature.Parking, work.Parked.Count > 0),
+            (Feature.Parking, work.Parked.Count > 0 || (hasFailed && !work.Op.IsEffect())),
             (Feature.Retry, work.Attempts.Exists(work.MayBeRetry)),
             (Feature.Drop, hasFailed && work.Parked.Count == 0 && history.Happened(work.Attempts[^1].Ended, history.Ended, Op.Drop)),
         ];

@@ -23,6 +23,9 @@ internal static class ReferenceModel
             evidence.Entities[key] = new EntityModel(evidence, key).Replay();
         new CallRules(evidence).Check();
         new RerunRules(evidence).Check();
+        new ReplayRules(evidence).Check();
+        new InterruptionRules(evidence).Check();
+        new ScheduleRules(evidence).Check();
         new WorkRules(evidence).Check();
         new EffectRules(evidence).Check();
         new ObserverRules(evidence).Check();

@@ -50,7 +50,7 @@ internal sealed class ResidueRules(Evidence evidence)
     private static int JournalBytesOf(Instruction one, int viewBytes) => one.Times * one.Op switch
     {
         Op.Call or Op.Keyed or Op.Exists or Op.List => Allowances.JournalBytesPerCall,
-        Op.Read => Allowances.JournalBytesPerCall + viewBytes + one.Number,
+        Op.Read or Op.Peek => Allowances.JournalBytesPerCall + viewBytes + one.Number,
         >= Op.Do and <= Op.As => one.Body.Sum(inner => JournalBytesOf(inner, viewBytes)),
         _ => 0,
     };

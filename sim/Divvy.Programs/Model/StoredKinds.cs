@@ -13,6 +13,9 @@ internal static class StoredKinds
 
     public static string KindOf(ExportedValue value) => value.Name.Split('/', ':') is ["~divvy", _, var kind, ..] ? kind : State;
 
+    /// <summary>Whether a value marks a turn that has begun. The former release ignores it.</summary>
+    public static bool IsBegunTurn(ExportedValue value) => KindOf(value) is "begun";
+
     /// <summary>Whether a value is work that will run without an operator.</summary>
     public static bool IsUnfinished(ExportedValue value) => KindOf(value) switch
     {

@@ -15,23 +15,27 @@ internal sealed class TimersModel(Evidence evidence)
 
     public IReadOnlyCollection<Work> All => set.Values;
 
-    /// <summary>By when a timer was due next, after the occurrences that have run.</summary>
-    public static DateTimeOffset NextDueOf(Work timer)
+    /// <summary>By when a timer was due next, after the occurrences that have run, or after those before a turn.</summary>
+    public static DateTimeOffset NextDueOf(Work timer, Run? before = null)
     {
         if (timer.Op == Op.Distant)
             return Interpreter.DistantDate;
-        var parent = timer.Parent!;
-        var last = timer.Op.IsRecurring() && timer.Attempts.Count > 0 ? timer.Attempts[^1] : parent;
+        var earlier = timer.Attempts.Concat(timer.RenewedBy).Where(run => timer.Op.IsRecurring() && !(run.Id >= before?.Id));
+        var last = earlier.MaxBy(run => run.Id) ?? timer.Parent!;
         var interval = timer.Op == Op.Cron ? timer.Instruction.Duration + TimeSpan.FromSeconds(1) : timer.Instruction.Duration;
-        return last.Start.Now + (last.Ended - last.Began) + interval;
+        return last.EndedByClock + interval;
     }
 
     public void Set(Work timer)
     {
+        if (timer.Op.IsRecurring() && set.GetValueOrDefault(timer.Instruction.Name) is { } former && former.Op.IsRecurring())
+            former.ReplacedBy = timer.Parent;
         Remove(timer.Instruction.Name);
         set[timer.Instruction.Name] = timer;
         uncancelled.Add(timer);
     }
+
+    public void Renew(string name, Run run) => set.GetValueOrDefault(name)?.RenewedBy.Add(run);
 
     public void Cancel(string name, Run run)
     {
@@ -48,11 +52,13 @@ internal sealed class TimersModel(Evidence evidence)
         var isSet = set.GetValueOrDefault(timer.Instruction.Name) == timer;
         if (isSet && !timer.Op.IsRecurring())
             set.Remove(timer.Instruction.Name);
+        CheckDueTime(timer, run);
+        if (timer.WasDueWhenReplaced(run))
+            return;
         if (!isSet && !timer.MayBeRetry(run))
             evidence.Report("timers", "a timer that is not set has fired", run);
-        else if (timer.CancelledBy is { } canceller)
+        else if (timer.CancelledBy is { } canceller && !timer.MayBeSetAside(timer.Attempts.Where(attempt => attempt.Cause == run.Cause && attempt != run)))
             evidence.Report("timers", "an operator's retry has fired a cancelled timer", run, $"after {canceller}");
-        CheckDueTime(timer, run);
     }
 
     /// <summary>A turn lists exactly the timers that are set. One that has failed for good is no longer set.</summary>
@@ -83,14 +89,15 @@ internal sealed class TimersModel(Evidence evidence)
             return;
         }
 
-        var earliest = timer.Parent!.Start.Now + (timer.Op == Op.Cron ? TimeSpan.Zero : timer.Instruction.Duration);
+        var since = evidence.MayKeepDueTime(timer) ? timer.Parent!.Start.DueAt!.Value : timer.Parent!.Start.Now;
+        var earliest = since + (timer.Op == Op.Cron ? TimeSpan.Zero : timer.Instruction.Duration);
         if (run.Start.Now + history.ClockError < due || due + history.ClockError < earliest)
             evidence.Report("timers", "a timer has fired early", run, $"at {run.Start.Now:O}, due at {due:O}, set for {earliest:O}");
         if (timer.Op == Op.Cron && due.Offset != Interpreter.ZoneOffset)
             evidence.Report("timers", "DueAt does not show the time of its schedule", run, $"has {due:O} in {Interpreter.Zone}");
         var previous = due - timer.Instruction.Duration;
         var mustHaveFired = timer.Op == Op.Each && !history.MayShiftOccurrences() && due > timer.Attempts[0].Start.DueAt;
-        if (mustHaveFired && !timer.Attempts.Exists(attempt => attempt.Start.DueAt == previous))
+        if (mustHaveFired && !timer.MayRestartAt(previous) && !timer.Attempts.Exists(attempt => attempt.Start.DueAt == previous))
             evidence.Report("timers", "an occurrence was left out", run);
     }
 }

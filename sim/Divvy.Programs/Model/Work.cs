@@ -24,7 +24,7 @@ internal sealed class Work(History history, Run? parent, string path, Instructio
     /// <summary>The check that reports its faults.</summary>
     public string Check => Op switch
     {
-        Op.Send => "messages",
+        Op.Send or Op.Stray => "messages",
         Op.Record => "records",
         Op.Effect or Op.Ordered => "effects",
         _ => "timers",
@@ -43,6 +43,12 @@ internal sealed class Work(History history, Run? parent, string path, Instructio
 
     /// <summary>Of a timer: it was cancelled, replaced or deleted while it was set.</summary>
     public bool IsRemoved { get; set; }
+
+    /// <summary>Of a recurring timer: the turn that has set another recurring timer in its place.</summary>
+    public Run? ReplacedBy { get; set; }
+
+    /// <summary>Of a recurring timer: the turns that have set it again as it was.</summary>
+    public List<Run> RenewedBy { get; } = [];
 
     public int MaxAttemptsOf(Run run) => run.Role == Role.Effect ? Provider.Attempts : history.Settings.Attempts;
 

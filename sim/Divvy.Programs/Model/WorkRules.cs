@@ -16,7 +16,11 @@ internal sealed class WorkRules(Evidence evidence)
         foreach (var work in evidence.Work.Values)
         {
             CheckOutcomes(work);
-            CheckFailure(work);
+            CheckHalfDone(work);
+            if (work.Op == Op.Stray)
+                CheckStray(work);
+            else
+                CheckFailure(work);
             foreach (var runs in work.Attempts.Concat(work.Handlers).GroupBy(run => run.Cause))
                 CheckAttempts(work, [.. runs]);
         }
@@ -51,11 +55,31 @@ internal sealed class WorkRules(Evidence evidence)
         evidence.Findings.Add(finding with { IsPending = work.Op == Op.Record });
     }
 
+    /// <summary>Only an operator's drop removes work that has changed another entity, without an outcome (E33).</summary>
+    private void CheckHalfDone(Work work)
+    {
+        var unfinished = work.Attempts.Concat(work.Handlers).GroupBy(run => run.Cause)
+            .Where(runs => !runs.Any(run => run.IsCommitted) && evidence.ChangesOf(runs.First()).Any(change => change.Id > runs.First().Id))
+            .Select(runs => runs.First())
+            .Where(first => first.Role != Role.Effect && !history.WentBack(first.Began, history.Ended))
+            .Where(first => !history.Happened(first.Began, history.Ended, Op.Drop) || (!first.IsHandler && work.Instruction.Has(Op.OnFailure)))
+            .ToList();
+        var attempts = unfinished.FindAll(run => !run.IsHandler);
+        var outcomes = work.Handlers.DistinctBy(run => run.Cause).Count() + work.Parked.Count(parked => !IsHandler(parked));
+        if (attempts.Count <= outcomes && unfinished.Count - attempts.Count <= work.Parked.Count(IsHandler))
+            return;
+        var involved = evidence.Turns[unfinished[0].Entity].Where(turn => turn.Id >= unfinished[0].Id);
+        var what = unfinished.TrueForAll(first => work.MayHaveFailed(evidence.Causes[first.Cause])) ? "parked work" : "pending work";
+        evidence.Report("interruptions", $"{what} that was half done has vanished", unfinished[^1], $"of {work}", involved);
+    }
+
     /// <summary>How many outcomes must be visible.</summary>
     private int CountRequired(Work work, List<IGrouping<string, Run>> occurrences)
     {
         if (work.Op.IsRecurring())
             return occurrences.Count(runs => !runs.Any(history.MayBeLost) && !runs.All(work.FollowsRejectedWrite)) - Allowances.OccurrencesWithoutOutcome;
+        if (work.Op == Op.Stray)
+            return history.Happened(work.Parent!.Began, history.Ended, Op.Drop) ? 0 : 1;
         if (!work.Op.IsEffect())
             return work.IsRemoved || work.Op == Op.Distant || work.CancelledBy is not null ? 0 : 1;
         var succeedsQuietly = !work.Instruction.Has(Op.OnResult) && work.Attempts.Exists(run => run.HasReturned);
@@ -63,18 +87,29 @@ internal sealed class WorkRules(Evidence evidence)
         return succeedsQuietly || isCancelledQuietly ? 0 : 1;
     }
 
+    /// <summary>A message that no node can run is parked. Its handler runs when an operator drops it, and only then.</summary>
+    private void CheckStray(Work work)
+    {
+        if (work.Instruction.Has(Op.OnFailure) && work.Handlers.Count == 0 && work.Parked.Count == 0)
+            Report(work, "operators", "the handler of dropped work has not run");
+        if (work.Handlers.Find(run => !run.Start.IsCancelled || !history.Happened(work.Parent!.Began, run.Began, Op.Drop)) is { } handler)
+            evidence.Report("failures", "a handler is told of a failure that has not happened", handler);
+    }
+
     private void CheckFailure(Work work)
     {
         var isParked = work.Parked.Exists(parked => !IsHandler(parked));
         if (isParked && work.Instruction.Has(Op.OnFailure))
             Report(work, "failures", "work that has a failure handler is parked");
-        if ((isParked && !work.MayHaveFailed(work.Attempts)) || (work.Parked.Exists(IsHandler) && !work.MayHaveFailed(work.Handlers)))
+        var mayBeParked = work.MayHaveFailed(work.Attempts) || work.MayBeSetAside(work.Attempts);
+        if ((isParked && !mayBeParked) || (work.Parked.Exists(IsHandler) && !work.MayHaveFailed(work.Handlers)))
             Report(work, "failures", "work is parked before its last attempt");
         foreach (var handler in work.Handlers.Where(run => run is { Role: Role.Failure, IsCommitted: true }))
         {
             var told = handler.Start;
             var isTrue = told switch
             {
+                { IsCancelled: true } when work.Op.IsTimer() => told.MayHaveRun && work.MayBeSetAside(work.Attempts),
                 { IsCancelled: true } => work.CancelledBy is not null,
                 { IsDeclined: true } => work.Attempts.Exists(Work.IsDeclined),
                 _ => work.MayHaveFailed(work.Attempts) && told.Attempts == work.MaxAttemptsOf(work.Attempts[0]),

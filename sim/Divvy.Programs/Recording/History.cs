@@ -47,6 +47,9 @@ internal sealed class History(Script script, string prefix = "")
     public TimeSpan ClockError => TimeSpan.FromMilliseconds(2000 * Settings.Skew
         + Operations.Where(one => one.Op is Op.ClockStep or Op.Drift).Sum(one => one.Instruction.Number));
 
+    /// <summary>Whether a node has run the former release.</summary>
+    public bool HasFormerRelease => Runs.Exists(run => run.Start.IsOfFormerRelease);
+
     public bool Includes(Job job) => job.Path.StartsWith(prefix, StringComparison.Ordinal);
 
     public EntityView FinalView(string entity) => FinalReads[entity].Observations[0].View!;

@@ -24,6 +24,9 @@ public sealed class Outside(TimeProvider time) : IOutside
     /// <summary>When a turn or an effect last began or ended.</summary>
     internal TimeSpan LastActivity { get; private set; }
 
+    /// <summary>Whether a node with the former release has executed a run of the current script.</summary>
+    internal bool HasFormerRelease { get; private set; }
+
     public Task<RunTicket> BeginAsync(RunStart start)
     {
         Began?.Invoke(start);
@@ -31,6 +34,7 @@ public sealed class Outside(TimeProvider time) : IOutside
         {
             var earlier = runsOfCauses.GetValueOrDefault(start.Cause);
             runsOfCauses[start.Cause] = earlier + 1;
+            HasFormerRelease |= start.IsOfFormerRelease;
             lastRun++;
             runs[lastRun] = new(lastRun, start, Now);
             if (start.Role != Role.Client)
@@ -127,6 +131,7 @@ public sealed class Outside(TimeProvider time) : IOutside
     {
         lock (gate)
         {
+            HasFormerRelease = false;
             runs.Clear();
             runsOfCauses.Clear();
             writes.Clear();

@@ -62,7 +62,14 @@ public sealed record RunTicket(long Run, int EarlierRuns);
 /// <param name="Run">Its number.</param>
 /// <param name="Error">The type and message of its exception; null: it has returned.</param>
 /// <param name="Observations">What its instructions have returned.</param>
-public sealed record RunEnd(long Run, string? Error, IReadOnlyList<Observation> Observations);
+public sealed record RunEnd(long Run, string? Error, IReadOnlyList<Observation> Observations)
+{
+    /// <summary>The paths of its calls of methods that are not read-only, in the order in which they began.</summary>
+    public IReadOnlyList<string> Calls { get; init; } = [];
+
+    /// <summary>What shows that its code has not run one piece at a time; null: nothing.</summary>
+    public string? ThreadFault { get; init; }
+}
 
 /// <summary>What one instruction has returned.</summary>
 public sealed record Observation(string Path, Language.Op Op, string Name, string Result)
@@ -77,6 +84,9 @@ public sealed record Observation(string Path, Language.Op Op, string Name, strin
 
     /// <summary>The <see cref="Job.Input"/> of a call.</summary>
     public string Input { get; init; } = "";
+
+    /// <summary>How many of the run's <see cref="RunEnd.Calls"/> had begun when it returned.</summary>
+    public int CallsBefore { get; init; }
 
     /// <summary>The reply of a read.</summary>
     public EntityView? View { get; init; }

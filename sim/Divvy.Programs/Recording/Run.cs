@@ -27,6 +27,9 @@ internal sealed class Run(long id, RunStart start, TimeSpan began)
     /// <summary>When it ended, or when it began if its process died first.</summary>
     public TimeSpan Ended { get; set; } = began;
 
+    /// <summary>When it ended, by its node's clock.</summary>
+    public DateTimeOffset EndedByClock => start.Now + (Ended - Began);
+
     /// <summary>Null: its process died first.</summary>
     public RunEnd? End { get; set; }
 
@@ -44,11 +47,20 @@ internal sealed class Run(long id, RunStart start, TimeSpan began)
     /// <summary>The instructions that it executes itself, in all its branches.</summary>
     public List<(string Path, Instruction Instruction)> OwnInstructions => field ??= [.. Flatten(Block)];
 
+    /// <summary>Like <see cref="OwnInstructions"/>, without repetitions, and with the instructions that enclose them.</summary>
+    public List<Instruction> Outline => field ??= [.. BlockParser.Parse(start.Code).SelectMany(one => one.FlattenOwn())];
+
     public bool Has(Op op) => Block.Exists(one => one.Instruction.Op == op);
+
+    /// <summary>Whether it has one of some instructions in any of its branches.</summary>
+    public bool Uses(params Op[] ops) => Outline.Exists(one => ops.Contains(one.Op));
+
+    /// <summary>The paths of the calls that it has begun after it had got a result.</summary>
+    public IEnumerable<string> CallsAfter(Observation seen) => End!.Calls.Skip(seen.CallsBefore);
 
     /// <summary>How many calls and reads it can send to an entity, in all its branches.</summary>
     public int CountRequestsTo(string entity) =>
-        OwnInstructions.Count(one => one.Instruction.Name == entity && (one.Instruction.Op.IsCall() || one.Instruction.Op is Op.Read or Op.Batch));
+        OwnInstructions.Count(one => one.Instruction.Name == entity && (one.Instruction.Op.IsCall() || one.Instruction.Op is Op.Read or Op.Peek or Op.Batch));
 
     public string? ResultOf(string path) => Observations.FirstOrDefault(one => one.Path == path)?.Result;
 
@@ -65,7 +77,5 @@ internal sealed class Run(long id, RunStart start, TimeSpan began)
     }
 
     private static IEnumerable<(string, Instruction)> Flatten(IEnumerable<(string Path, Instruction Instruction)> block) => block.SelectMany(one =>
-        one.Instruction.Op is Op.Do or Op.Try or Op.Together or Op.Abandon or Op.As
-            ? Flatten(Instruction.Unroll(one.Path, one.Instruction.Body))
-            : [one]);
+        one.Instruction.Op.IsControl() ? Flatten(Instruction.Unroll(one.Path, one.Instruction.Body)) : [one]);
 }

@@ -30,6 +30,7 @@ public sealed class ScriptRunner
     private readonly Administrator administrator;
     private readonly Settlement settlement;
     private readonly ConcurrentQueue<Job> batches = [];
+    private readonly List<Finding> findingsBeforeDrops = [];
 
     /// <param name="cluster">The cluster, which must be serving.</param>
     /// <param name="outside">What its nodes report to.</param>
@@ -89,12 +90,28 @@ public sealed class ScriptRunner
     private async Task<Evidence> RunAndCheckAsync()
     {
         await RunStepsAsync();
-        var evidence = await settlement.CheckAsync();
-        await administrator.PerformAsync(new(Op.Drop));
+        var evidence = await CheckAndDropAsync();
         if (cluster is ISimulatedCluster simulated)
-            return await CheckResidueAsync(simulated, evidence);
-        await settlement.VisitEntitiesAsync(Op.Erase);
+            evidence = await CheckResidueAsync(simulated, evidence);
+        else
+            await settlement.VisitEntitiesAsync(Op.Erase);
+        // A drop can hide what an earlier check has found.
+        evidence.Findings.AddRange([.. findingsBeforeDrops.Except(evidence.Findings)]);
         return evidence;
+    }
+
+    /// <summary>Dropping work runs its failure handler, which can leave more parked work.</summary>
+    private async Task<Evidence> CheckAndDropAsync()
+    {
+        while (true)
+        {
+            var evidence = await settlement.CheckAsync();
+            findingsBeforeDrops.AddRange(evidence.Findings);
+            await administrator.PerformAsync(new(Op.Drop));
+            var runsHandlers = evidence.Work.Values.Any(work => work is { Parked.Count: > 0, Handlers.Count: 0 } && work.Instruction.Has(Op.OnFailure));
+            if (!runsHandlers)
+                return evidence;
+        }
     }
 
     private async Task RunStepsAsync()

@@ -28,7 +28,7 @@ internal sealed class Settlement(ICluster cluster, Outside outside, History hist
             if (activity != outside.LastActivity)
                 continue;
             history.Values = await administrator.ExportAsync();
-            var unfinished = history.Values.FirstOrDefault(StoredKinds.IsUnfinished);
+            var unfinished = history.Values.FirstOrDefault(IsUnfinished);
             // An export is no snapshot, so it can miss work that passes from one shard to another meanwhile.
             if (unfinished is null && activity == outside.LastActivity)
                 return;
@@ -73,6 +73,8 @@ internal sealed class Settlement(ICluster cluster, Outside outside, History hist
             await Task.WhenAll(some.Select(one => cluster.RunAsync(readings, new(one.Value, 0, $"{new Instruction(op, one.Key)}"))));
         return paths;
     }
+
+    private bool IsUnfinished(ExportedValue value) => StoredKinds.IsUnfinished(value) || (StoredKinds.IsBegunTurn(value) && !outside.HasFormerRelease);
 
     private bool HasWaitedEnough(TimeSpan began) => outside.Now - began > patience && outside.Now - outside.LastActivity > patience;
 

@@ -37,6 +37,28 @@ internal sealed class HistoryBuilder(Settings? settings = null, bool hasVirtualT
         return run;
     }
 
+    /// <summary>Has a run make the call that is one of its own instructions, and get the reply or the failure of that turn.</summary>
+    public Run Calls(Run caller, int index = 0, bool fails = false)
+    {
+        var (path, one) = caller.OwnInstructions[index];
+        var callee = Add(Role.Call, one.Name, new(path, 0, Instruction.TextOf(one.Body)), fails);
+        return Gets(caller, callee);
+    }
+
+    /// <summary>Gives a run the reply or the failure of a turn, as a replay does. Returns that turn.</summary>
+    public static Run Gets(Run caller, Run callee)
+    {
+        var end = caller.End!;
+        var seen = new Observation(callee.Cause, Op.Call, callee.Entity, callee.HasReturned ? $"{callee.Id}" : callee.Error)
+        {
+            Failure = callee.HasReturned ? null : "MethodFailed",
+            MayHaveRun = true,
+            CallsBefore = end.Calls.Count + 1,
+        };
+        caller.End = end with { Observations = [.. end.Observations, seen], Calls = [.. end.Calls, callee.Cause] };
+        return callee;
+    }
+
     public Run Client(string code) => Add(Role.Client, "", new($"{history.Runs.Count}", 0, code));
 
     public Run Call(string entity, string code = "", bool fails = false) => Add(Role.Call, entity, new($"{history.Runs.Count}.0call", 0, code), fails);

@@ -397,24 +397,6 @@ public sealed class ReferenceModelTests
     public void Check_ObjectsStayInMemory_IsFound() => Finds("idle entities are left in memory", (history, isWrong) =>
         history.MemoryBytes = isWrong ? 100 : 0);
 
-    [Theory]
-    [InlineData("a", "OutcomeUnknown", false)]
-    [InlineData("other", "OutcomeUnknown", true)]
-    [InlineData("a", null, true)]
-    public void Check_ReadThatIsNotReplayed_IsFound_UnlessAnEqualOneIsNewAndTheCallIsStopped(string added, string? failure, bool isFound)
-    {
-        var history = new HistoryBuilder();
-        var client = history.Client("request ann 1 { read a; call b }");
-        var earlier = history.Follow(client, Role.Request, fails: true);
-        var later = history.Follow(client, Role.Request, fails: true);
-        var read = new Observation("read", Op.Read, "a", "0") { View = history.View };
-        var call = new Observation("call", Op.Call, "b", "") { Input = "read=0" };
-        earlier.End = earlier.End! with { Observations = [read, call] };
-        later.End = later.End! with { Observations = [read with { Path = "new", Name = added }, read, call with { Input = "read=1", Failure = failure }] };
-
-        history.FindProblems().Contains("a result that a call depends on is not replayed").ShouldBe(isFound);
-    }
-
     internal static void Finds(string problem, Action<HistoryBuilder, bool> write, Settings? settings = null, bool hasVirtualTime = true)
     {
         var right = new HistoryBuilder(settings, hasVirtualTime);

@@ -17,6 +17,16 @@ internal sealed partial class Execution
     private static async Task IgnoreFailureAsync(Task task) =>
         await task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
+    private static async IAsyncEnumerable<Task<int>> EachWithWhenAny(List<Task<int>> tasks)
+    {
+        while (tasks.Count > 0)
+        {
+            var ended = await Task.WhenAny(tasks);
+            tasks.Remove(ended);
+            yield return ended;
+        }
+    }
+
     private List<Task> Fork(string path, Instruction one, Branch branch) =>
         [.. Instruction.Unroll(path, one.Body).Select(inner => ExecuteAsync(inner.Path, inner.Instruction, branch with { }))];
 
@@ -57,7 +67,7 @@ internal sealed partial class Execution
     {
         var branches = Fork(path, one, branch).Select(NumberAsync).ToList();
         List<int> order = [];
-        await foreach (var ended in Task.WhenEach(branches))
+        await foreach (var ended in one.Number > 0 ? Task.WhenEach(branches) : EachWithWhenAny([.. branches]))
         {
             if (ended.IsCompletedSuccessfully)
                 order.Add(await ended);

@@ -122,7 +122,8 @@ internal sealed partial class Execution(ProgramHost host, RunStart start, RunTic
         }
         finally
         {
-            if (start.Role is not (Role.Client or Role.Effect) && !branch.IsOnPool && !hasEnded)
+            // Code that outlasts its run continues on the thread pool.
+            if (start.Role is not (Role.Client or Role.Effect) && !branch.IsOnPool && !hasEnded && !token.IsCancellationRequested)
                 threads.Check();
         }
     }

@@ -11,6 +11,7 @@ public sealed class Witness : Entity<Dictionary<long, DateTimeOffset>>
     public void Note(long run) => State[run] = Now;
 
     /// <summary>Never runs, because its argument cannot be read.</summary>
+    [RetryPolicy(Attempts = 1)]
     public void Misread(Job job, Unreadable argument) => throw new NotSupportedException($"{Key} has read {argument} for {job.Path}.");
 
     public void Erase() => DeleteEntity();

@@ -106,7 +106,7 @@ internal sealed class GroupGenerator
             place = place with { Entity = entity };
         }
 
-        if (!place.IsRepeated && !op.IsHandler() && !op.IsRecurring() && op is not (Op.Wait or Op.Read or Op.Peek or Op.List) && random.Chance(repeatChance))
+        if (!place.IsRepeated && !op.IsHandler() && !op.IsRecurring() && op is not (Op.Wait or Op.Read or Op.Peek or Op.List or Op.Stray) && random.Chance(repeatChance))
         {
             var isSpread = one.Name is not "" && random.Chance(op.NamesEntity() ? 0.4 : 0.8);
             // Only messages and items fit into a turn in greater numbers.
@@ -223,6 +223,7 @@ internal sealed class GroupGenerator
     {
         Op.Set => random.Chance(mix.RejectedShare) ? -1 : random.Next(5),
         Op.Put or Op.Append => random.Pick(0, 700, 2000),
+        Op.Race => random.Next(2),
         Op.If => random.Pick(0, 0, 1),
         Op.Within => random.Pick(100, 1000, 3000),
         Op.Read or Op.Peek => place.IsRepeated ? 0 : random.Pick(0, 0, 5000, 40_000),
@@ -259,7 +260,7 @@ internal sealed class GroupGenerator
             // The manual requires that each run makes the same calls.
             Op.Flaky when IsCaught => false,
             Op.NewId or Op.Race when IsDetached => false,
-            Op.Flaky or Op.Throw or Op.List => !IsCrowded,
+            Op.Flaky or Op.Throw or Op.List or Op.Stray => !IsCrowded,
             _ when op.IsRecurring() => !IsRepeated,
             _ => Depth <= MaxDepth || Grammar.BodyOf(op).Count == 0,
         };

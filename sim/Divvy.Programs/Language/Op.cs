@@ -118,7 +118,8 @@ public enum Op
     /// <summary>Runs the instructions of BODY concurrently, and awaits all of them.</summary>
     Together,
 
-    /// <summary>Like <see cref="Together"/>. The order in which they end is an argument of the following calls.</summary>
+    /// <summary>Like <see cref="Together"/>. The order in which they end is an argument of the following calls. It is taken
+    /// with <c>Task.WhenAny</c>, or with <c>Task.WhenEach</c> if N is given.</summary>
     Race,
 
     /// <summary>Runs the instructions of BODY with <c>Parallel.ForEachAsync</c>, two at a time.</summary>

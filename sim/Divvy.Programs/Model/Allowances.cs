@@ -141,6 +141,10 @@ internal static partial class Allowances
     public static bool MayBeMadeAgain(this Evidence evidence, Run caller) =>
         evidence.Causes[caller.Cause].Count() > 1 && !(caller.IsCommitted && evidence.Causes[caller.Cause].Last() == caller);
 
+    /// <summary>D7 and E33: a restore or a failover can lose the failure of a turn and keep its mark, so that the turn runs again.</summary>
+    public static bool MayHaveLostItsFailure(this Evidence evidence, Observation call) =>
+        evidence.Causes[call.Path].Any(callee => !callee.IsCommitted && evidence.History.MayBeLost(callee) && callee.Uses(Op.Call, Op.Keyed, Op.Peek));
+
     /// <summary>E30: a key belongs to its caller, and the model follows only the keys of the caller without a tenant.</summary>
     public static bool MayBeAnotherCallersKey(Run turn) => turn.Job.Tenant is not null;
 
@@ -240,7 +244,7 @@ internal static partial class Allowances
             return true;
         var branches = first.Outline.Where(one => one.Op.IsConcurrent()).SelectMany(one => one.Body).SelectMany(one => one.FlattenOwn()).ToList();
         var dependsOnOrder = first.Uses(Op.Race, Op.Within) || branches.Exists(one => one.Op == Op.NewId);
-        return (dependsOnOrder && branches.Exists(one => one.Op is Op.Wait or Op.Within or Op.Parallel))
+        return (dependsOnOrder && branches.Exists(IsResumedFromOutside))
             || (first.Uses(Op.Parallel) && !history.HasVirtualTime);
     }
 
@@ -255,7 +259,7 @@ internal static partial class Allowances
     /// has resumed another branch.</summary>
     public static bool MayHaveMadeFailureFinal(Run run)
     {
-        if (run.Uses(Op.Within, Op.Parallel) || (run.Uses(Op.Wait) && run.Outline.Exists(one => one.Op.IsConcurrent())))
+        if (run.Outline.Exists(IsResumedFromOutside) && run.Outline.Exists(one => one.Op.IsConcurrent()))
             return run.End!.Calls.Count > 1;
         return run.Uses(Op.Try, Op.Compensate, Op.Abandon) && run.Observations.Any(seen => seen.Failure is not null && run.CallsAfter(seen).Any());
     }
@@ -284,6 +288,9 @@ internal static partial class Allowances
             || history.Happened(run.Began, run.Ended + commitTime, Op.FullStore, Op.FullShard, Op.Drop)
             || history.MayTakeAnotherPath(evidence.Causes[run.Cause]);
     }
+
+    /// <summary>E32: a timer or the thread pool continues these, and not a reply. <c>Task.WhenEach</c> always goes through the pool.</summary>
+    private static bool IsResumedFromOutside(Instruction one) => one is { Op: Op.Wait or Op.Within or Op.Parallel } or { Op: Op.Race, Number: > 0 };
 
     /// <summary>D7: an owner can replay a lost call until it has noticed the failover. It stores nothing then.</summary>
     public static bool MayReplayLostCall(this Evidence evidence, Observation call) =>
@@ -328,9 +335,14 @@ internal static partial class Allowances
         work.IsRemoved && runs.Any(run => run is { Role: Role.Timer, IsCommitted: false } && run.Uses(Op.Call, Op.Keyed, Op.Peek));
 
     /// <summary>E34: an occurrence that was due still runs after its timer was replaced by a recurring one.</summary>
-    public static bool WasDueWhenReplaced(this Work timer, Run run) =>
-        timer.ReplacedBy is { } setter && run.Id > setter.Id && run.Start.DueAt <= setter.EndedByClock + timer.History.ClockError
-        && !timer.MayBeRetry(run);
+    public static bool WasDueWhenReplaced(this Work timer, Run run)
+    {
+        if (timer.ReplacedBy is not { } setter || run.Id <= setter.Id || !(run.Start.DueAt <= setter.EndedByClock + timer.History.ClockError))
+            return false;
+        // One that was parked by then is an operator's retry.
+        var earlier = timer.Attempts.FindAll(other => other.Cause == run.Cause && other.Id < setter.Id);
+        return !(timer.MayHaveFailed(earlier) || timer.MayBeSetAside(earlier)) || !timer.History.Happened(earlier[0].Began, run.Began, Op.Retry);
+    }
 
     /// <summary>E34: a timer that its own method sets again with the same schedule keeps its due time.</summary>
     public static bool MayKeepDueTime(this Evidence evidence, Work timer) =>

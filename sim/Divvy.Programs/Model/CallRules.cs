@@ -94,7 +94,7 @@ internal sealed class CallRules(Evidence evidence)
 
     private void CheckFailure(Run run, Observation seen, bool isCycle)
     {
-        if (!seen.MayHaveRun && !evidence.MayBeMadeAgain(run) && FindChange(seen.Path) is { } change)
+        if (!seen.MayHaveRun && !evidence.MayBeMadeAgain(run) && !evidence.MayHaveLostItsFailure(seen) && FindChange(seen.Path) is { } change)
         {
             var details = $"has caused {change} in one of {evidence.Causes[change.Cause].Count()} runs: {seen.Result}";
             evidence.Report("reruns", "a call that is said to have changed nothing has done so", run, details);

@@ -96,8 +96,10 @@ internal sealed class EntityModel(Evidence evidence, string key)
     private void Execute(Run run)
     {
         current.Head = run.Id;
+        var timers = current.Timers.All.ToList();
         foreach (var (path, one) in run.Block)
             Execute(run, path, one);
+        current.Timers.NoteReplaced(timers, run);
         if (Expiring.Has(key))
             current.Head = run.Id;
     }

@@ -28,11 +28,19 @@ internal sealed class TimersModel(Evidence evidence)
 
     public void Set(Work timer)
     {
-        if (timer.Op.IsRecurring() && set.GetValueOrDefault(timer.Instruction.Name) is { } former && former.Op.IsRecurring())
-            former.ReplacedBy = timer.Parent;
         Remove(timer.Instruction.Name);
         set[timer.Instruction.Name] = timer;
         uncancelled.Add(timer);
+    }
+
+    /// <summary>Notes which of the timers that a turn has found it has replaced. Only its last instruction for each name counts.</summary>
+    public void NoteReplaced(IEnumerable<Work> found, Run run)
+    {
+        foreach (var timer in found.Where(timer => timer.Op.IsRecurring() && !run.Has(Op.Delete)))
+        {
+            if (set.GetValueOrDefault(timer.Instruction.Name) is { } successor && successor != timer && successor.Op.IsRecurring())
+                timer.ReplacedBy = run;
+        }
     }
 
     public void Renew(string name, Run run) => set.GetValueOrDefault(name)?.RenewedBy.Add(run);

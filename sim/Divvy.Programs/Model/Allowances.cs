@@ -192,14 +192,17 @@ internal static partial class Allowances
             run.End is null || run.Uses(Op.Abandon, Op.Within) ? run.Ended + callTimeout : run.Ended;
     }
 
-    /// <summary>EntityOptions.MaxOutbox: an outbox holds that many messages and calls of handlers. So the entity must have had that many.</summary>
+    /// <summary>EntityOptions.MaxOutbox: an outbox holds that many messages, calls of handlers and occurrences of replaced timers.
+    /// So the entity must have had that many.</summary>
     private static bool MayFindTheOutboxFull(Evidence evidence, Run turn)
     {
         var since = turn.Began - evidence.History.TimeToRemoveWork();
         var started = evidence.Work.Values.Where(work => work.Parent?.Entity == turn.Entity && work.Parent.Id < turn.Id);
         var messages = started.Count(work => work.Op is Op.Send or Op.Stray ? MayBePending(work, since, turn.Ended) : work.Handlers.Exists(run => run.Ended >= since));
         var notes = evidence.Turns[turn.Entity].Count(other => other.IsCommitted && other.Id < turn.Id && other.Ended >= since && SendsNote(other));
-        return messages + notes >= evidence.History.Settings.Outbox;
+        var timers = started.Where(work => work.ReplacedBy?.Id < turn.Id);
+        var occurrences = timers.Sum(timer => timer.Attempts.Where(run => run.Ended >= since && timer.WasDueWhenReplaced(run)).DistinctBy(run => run.Cause).Count());
+        return messages + notes + occurrences >= evidence.History.Settings.Outbox;
 
         // The interpreter sends a turn's number to the witness if it can vanish from the state.
         static bool SendsNote(Run run) => Expiring.Has(run.Entity) || run.Has(Op.Clear) || run.Has(Op.Delete)
@@ -263,6 +266,10 @@ internal static partial class Allowances
             return run.End!.Calls.Count > 1;
         return run.Uses(Op.Try, Op.Compensate, Op.Abandon) && run.Observations.Any(seen => seen.Failure is not null && run.CallsAfter(seen).Any());
     }
+
+    /// <summary>E4: a fault can keep a run from storing its end. The next run then sends the call again as a retry, and gets
+    /// the same failure from its callee.</summary>
+    public static bool MayNotHaveStoredItsEnd(this History history, Run run) => history.IsFaulty(run.Ended, run.Ended + Slack);
 
     /// <summary>E32: a reply is replayed if a call has begun after it that is not known to have changed nothing.</summary>
     public static bool MayHaveActedOn(Run run, Observation read)

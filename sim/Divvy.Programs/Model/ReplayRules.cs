@@ -33,7 +33,9 @@ internal sealed partial class ReplayRules(Evidence evidence)
     private void CheckFailure(Run earlier, Run later, List<Run> same)
     {
         var thrower = ThrowerOf(later.Error);
-        if (thrower is "" || thrower != ThrowerOf(earlier.Error) || Allowances.MayHaveMadeFailureFinal(earlier))
+        if (thrower is "" || thrower != ThrowerOf(earlier.Error))
+            return;
+        if (Allowances.MayHaveMadeFailureFinal(earlier) || history.MayNotHaveStoredItsEnd(earlier))
             return;
         // A callee that has run again and has thrown the same is checked by itself.
         var callees = later.Observations.SelectMany(seen => evidence.Causes[seen.Path]);

@@ -88,6 +88,8 @@ public abstract partial class Interpreter(ProgramHost host) : Entity<Interpreter
         var execution = await Execution.BeginAsync(host, start, token);
         // After a deletion, neither a handler nor its message to the same entity changes the state.
         var mayVanish = Expiring.Has(Key) || handlers.Any(word => start.Cause.Contains(word, StringComparison.Ordinal));
+        // Nor does the retry of an occurrence that was half done.
+        mayVanish |= start.Role == Role.Timer && BlockParser.Parse(start.Code).SelectMany(one => one.FlattenOwn()).Any(one => one.Op.IsCall());
         State.Head = execution.Id;
         await execution.RunAsync((path, one) =>
         {

@@ -192,20 +192,18 @@ internal static partial class Allowances
             run.End is null || run.Uses(Op.Abandon, Op.Within) ? run.Ended + callTimeout : run.Ended;
     }
 
-    /// <summary>EntityOptions.MaxOutbox: an outbox holds that many messages, calls of handlers and occurrences of replaced timers.
-    /// So the entity must have had that many.</summary>
+    /// <summary>EntityOptions.MaxOutbox: an outbox holds that many messages and calls of handlers. So the entity must have had that many.</summary>
     private static bool MayFindTheOutboxFull(Evidence evidence, Run turn)
     {
         var since = turn.Began - evidence.History.TimeToRemoveWork();
         var started = evidence.Work.Values.Where(work => work.Parent?.Entity == turn.Entity && work.Parent.Id < turn.Id);
         var messages = started.Count(work => work.Op is Op.Send or Op.Stray ? MayBePending(work, since, turn.Ended) : work.Handlers.Exists(run => run.Ended >= since));
         var notes = evidence.Turns[turn.Entity].Count(other => other.IsCommitted && other.Id < turn.Id && other.Ended >= since && SendsNote(other));
-        var timers = started.Where(work => work.ReplacedBy?.Id < turn.Id);
-        var occurrences = timers.Sum(timer => timer.Attempts.Where(run => run.Ended >= since && timer.WasDueWhenReplaced(run)).DistinctBy(run => run.Cause).Count());
-        return messages + notes + occurrences >= evidence.History.Settings.Outbox;
+        return messages + notes >= evidence.History.Settings.Outbox;
 
         // The interpreter sends a turn's number to the witness if it can vanish from the state.
         static bool SendsNote(Run run) => Expiring.Has(run.Entity) || run.Has(Op.Clear) || run.Has(Op.Delete)
+            || (run.Role == Role.Timer && run.Uses(Op.Call, Op.Keyed))
             || run.Cause.Contains(Instruction.WordOf(Op.OnResult)) || run.Cause.Contains(Instruction.WordOf(Op.OnFailure));
     }
 
@@ -259,12 +257,13 @@ internal static partial class Allowances
     public static bool MayDelayReplay(this History history, Run run) => !history.HasVirtualTime || history.Happened(run.Began, run.Ended, Op.Freeze);
 
     /// <summary>E32: a failure is final if a call begins after the code has caught it, or after a timer or the thread pool
-    /// has resumed another branch.</summary>
+    /// has resumed another branch. A declared exception is not held, so a call of any branch can follow it.</summary>
     public static bool MayHaveMadeFailureFinal(Run run)
     {
         if (run.Outline.Exists(IsResumedFromOutside) && run.Outline.Exists(one => one.Op.IsConcurrent()))
             return run.End!.Calls.Count > 1;
-        return run.Uses(Op.Try, Op.Compensate, Op.Abandon) && run.Observations.Any(seen => seen.Failure is not null && run.CallsAfter(seen).Any());
+        var followed = run.Observations.Where(seen => seen.Failure is not null && run.CallsAfter(seen).Any());
+        return followed.Any(seen => seen.Failure == nameof(Op.Decline) || run.Uses(Op.Try, Op.Compensate, Op.Abandon));
     }
 
     /// <summary>E4: a fault can keep a run from storing its end. The next run then sends the call again as a retry, and gets
@@ -341,14 +340,14 @@ internal static partial class Allowances
     public static bool MayBeSetAside(this Work work, IEnumerable<Run> runs) =>
         work.IsRemoved && runs.Any(run => run is { Role: Role.Timer, IsCommitted: false } && run.Uses(Op.Call, Op.Keyed, Op.Peek));
 
-    /// <summary>E34: an occurrence that was due still runs after its timer was replaced by a recurring one.</summary>
+    /// <summary>E34: an occurrence that was due still runs after its timer was replaced.</summary>
     public static bool WasDueWhenReplaced(this Work timer, Run run)
     {
         if (timer.ReplacedBy is not { } setter || run.Id <= setter.Id || !(run.Start.DueAt <= setter.EndedByClock + timer.History.ClockError))
             return false;
         // One that was parked by then is an operator's retry.
         var earlier = timer.Attempts.FindAll(other => other.Cause == run.Cause && other.Id < setter.Id);
-        return !(timer.MayHaveFailed(earlier) || timer.MayBeSetAside(earlier)) || !timer.History.Happened(earlier[0].Began, run.Began, Op.Retry);
+        return !timer.MayHaveFailed(earlier) || !timer.History.Happened(earlier[0].Began, run.Began, Op.Retry);
     }
 
     /// <summary>E34: a timer that its own method sets again with the same schedule keeps its due time.</summary>

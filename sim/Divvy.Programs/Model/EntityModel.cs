@@ -45,7 +45,7 @@ internal sealed class EntityModel(Evidence evidence, string key)
     private void Replay(Run run, bool wasSeen)
     {
         var work = evidence.Work.GetValueOrDefault(run.Job.Work);
-        var own = work?.Parent is { } parent && (run.IsHandler || afterDeletion.Contains(parent)) ? incarnations[parent] : null;
+        var own = work?.Parent is { } parent && BelongsToIncarnationOf(parent, run) ? incarnations[parent] : null;
         if (own is { End: "deletion" } && !wasSeen && run.Start.Found is { Head: 0, Value: 0, Timers: [] })
         {
             ReplayAfterDeletion(run, own);
@@ -70,6 +70,10 @@ internal sealed class EntityModel(Evidence evidence, string key)
 
         Snapshots.Add(new(run, current.Head, current.Value, $"{current.Items}"));
     }
+
+    /// <summary>An outcome does, and so does the retry of an occurrence that was half done when its entity was deleted.</summary>
+    private bool BelongsToIncarnationOf(Run parent, Run run) => run.IsHandler || afterDeletion.Contains(parent)
+        || (run.Role == Role.Timer && incarnations[parent].End == "deletion" && run.Uses(Op.Call, Op.Keyed));
 
     /// <summary>A handler of a deleted entity works on a new one, of which only the messages and effects remain.</summary>
     private void ReplayAfterDeletion(Run run, Incarnation former)
@@ -124,7 +128,7 @@ internal sealed class EntityModel(Evidence evidence, string key)
             case Op.Publish:
                 Publish(run, path);
                 break;
-            case >= Op.After and <= Op.Renew when IsOfReplacedTimer(run, one.Name):
+            case >= Op.After and <= Op.Renew when IsOfEndedTimer(run, one.Name):
                 evidence.Work.GetValueOrDefault(Job.WorkOf(path, run.Id))?.IsRemoved = true;
                 break;
             case Op.Renew when run.ResultOf(path) == bool.TrueString:
@@ -145,9 +149,14 @@ internal sealed class EntityModel(Evidence evidence, string key)
         }
     }
 
-    /// <summary>An occurrence that was due when its timer was replaced cannot set or cancel the successor.</summary>
-    private bool IsOfReplacedTimer(Run run, string name) =>
-        run.Role == Role.Timer && run.Job.Timer == name && evidence.Work.GetValueOrDefault(run.Job.Work)?.WasDueWhenReplaced(run) == true;
+    /// <summary>An occurrence that has outlasted its timer cannot set or cancel that name.</summary>
+    private bool IsOfEndedTimer(Run run, string name)
+    {
+        if (run.Role != Role.Timer || run.Job.Timer != name || evidence.Work.GetValueOrDefault(run.Job.Work) is not { } timer)
+            return false;
+        var hasEnded = (timer.CancelledBy is { } canceller && canceller != run) || (timer.IsRemoved && !timer.Op.IsRecurring());
+        return hasEnded || timer.WasDueWhenReplaced(run);
+    }
 
     /// <summary>Sequence numbers are consecutive. They can jump after an import or a restore, and start again after a deletion.</summary>
     private void Publish(Run run, string path)

@@ -32,7 +32,7 @@ internal sealed class ScheduleRules(Evidence evidence)
             return false;
         // A timer that has stayed can still be removed before it fires.
         if (next is null)
-            return setter == timer.ReplacedBy;
+            return setter == timer.ReplacedBy && timer.CancelledBy is null && evidence.Entities[timer.Entity].DeletionOf(setter) is null;
         return !timer.Attempts.Exists(attempt => attempt.Id > setter.Id && attempt.Start.DueAt <= setter.EndedByClock);
     }
 }

@@ -38,7 +38,7 @@ internal sealed class TimersModel(Evidence evidence)
     {
         foreach (var timer in found.Where(timer => timer.Op.IsRecurring() && !run.Has(Op.Delete)))
         {
-            if (set.GetValueOrDefault(timer.Instruction.Name) is { } successor && successor != timer && successor.Op.IsRecurring())
+            if (set.GetValueOrDefault(timer.Instruction.Name) is { } successor && successor != timer)
                 timer.ReplacedBy = run;
         }
     }
@@ -61,7 +61,7 @@ internal sealed class TimersModel(Evidence evidence)
         if (isSet && !timer.Op.IsRecurring())
             set.Remove(timer.Instruction.Name);
         CheckDueTime(timer, run);
-        if (timer.WasDueWhenReplaced(run))
+        if (timer.CancelledBy is null && timer.WasDueWhenReplaced(run))
             return;
         if (!isSet && !timer.MayBeRetry(run))
             evidence.Report("timers", "a timer that is not set has fired", run);

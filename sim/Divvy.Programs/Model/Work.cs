@@ -44,7 +44,7 @@ internal sealed class Work(History history, Run? parent, string path, Instructio
     /// <summary>Of a timer: it was cancelled, replaced or deleted while it was set.</summary>
     public bool IsRemoved { get; set; }
 
-    /// <summary>Of a recurring timer: the turn that has set another recurring timer in its place.</summary>
+    /// <summary>Of a recurring timer: the turn that has set another timer in its place.</summary>
     public Run? ReplacedBy { get; set; }
 
     /// <summary>Of a recurring timer: the turns that have set it again as it was.</summary>

@@ -21,8 +21,7 @@ internal sealed class WorkRules(Evidence evidence)
                 CheckStray(work);
             else
                 CheckFailure(work);
-            // An occurrence begins its attempts again when the replacement of its timer makes a message of it.
-            foreach (var runs in work.Attempts.Concat(work.Handlers).GroupBy(run => (run.Cause, run.Role == Role.Timer && work.WasDueWhenReplaced(run))))
+            foreach (var runs in work.Attempts.Concat(work.Handlers).GroupBy(run => run.Cause))
                 CheckAttempts(work, [.. runs]);
         }
 

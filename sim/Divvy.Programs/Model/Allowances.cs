@@ -243,11 +243,18 @@ internal static partial class Allowances
         var first = runs.First();
         if (first.Uses(Op.If, Op.Value) && runs.Any(run => run.Start.Found!.Value != first.Start.Found!.Value))
             return true;
+        if (runs.SkipLast(1).Any(MayHaveTimedOutByItself))
+            return true;
         var branches = first.Outline.Where(one => one.Op.IsConcurrent()).SelectMany(one => one.Body).SelectMany(one => one.FlattenOwn()).ToList();
         var dependsOnOrder = first.Uses(Op.Race, Op.Within) || branches.Exists(one => one.Op == Op.NewId);
         return (dependsOnOrder && branches.Exists(IsResumedFromOutside))
             || (first.Uses(Op.Parallel) && !history.HasVirtualTime);
     }
+
+    /// <summary>docs/guides/entity-calls.md, Code that runs again: a later run can get a result in time that an earlier run has
+    /// not waited for. An interrupted run does not report whether that has happened.</summary>
+    private static bool MayHaveTimedOutByItself(Run run) =>
+        run.End is null ? run.Uses(Op.Within) : run.Observations.Any(seen => seen is { Op: Op.Within, Result: Execution.TimedOut });
 
     /// <summary>E32: a reply is made again if no change has followed it, so the identifiers that follow it can go to other instructions.</summary>
     public static bool MayReorderIdentifiers(this Evidence evidence, Run earlier, Observation id) =>
@@ -256,8 +263,8 @@ internal static partial class Allowances
     /// <summary>Recorder: a replay takes no time only in the simulator, and only if its process is not suspended.</summary>
     public static bool MayDelayReplay(this History history, Run run) => !history.HasVirtualTime || history.Happened(run.Began, run.Ended, Op.Freeze);
 
-    /// <summary>E32: a failure is final if a call begins after the code has caught it, or after a timer or the thread pool
-    /// has resumed another branch. A declared exception is not held, so a call of any branch can follow it.</summary>
+    /// <summary>E32: a failure stays if a call begins after the code has caught it, or in a branch that waits for a timer or the
+    /// thread pool. A declared exception is not held, so a call of any branch can follow it.</summary>
     public static bool MayHaveMadeFailureFinal(Run run)
     {
         if (run.Outline.Exists(IsResumedFromOutside) && run.Outline.Exists(one => one.Op.IsConcurrent()))

@@ -128,7 +128,7 @@ internal sealed class EntityModel(Evidence evidence, string key)
             case Op.Publish:
                 Publish(run, path);
                 break;
-            case >= Op.After and <= Op.Renew when IsOfEndedTimer(run, one.Name):
+            case >= Op.After and <= Op.Renew when one.Op != Op.Disarm && IsOfEndedTimer(run, one.Name):
                 evidence.Work.GetValueOrDefault(Job.WorkOf(path, run.Id))?.IsRemoved = true;
                 break;
             case Op.Renew when run.ResultOf(path) == bool.TrueString:
@@ -149,7 +149,7 @@ internal sealed class EntityModel(Evidence evidence, string key)
         }
     }
 
-    /// <summary>An occurrence that has outlasted its timer cannot set or cancel that name.</summary>
+    /// <summary>An occurrence that has outlasted its timer cannot set that name.</summary>
     private bool IsOfEndedTimer(Run run, string name)
     {
         if (run.Role != Role.Timer || run.Job.Timer != name || evidence.Work.GetValueOrDefault(run.Job.Work) is not { } timer)

@@ -39,8 +39,10 @@ internal sealed partial class Evidence(History history)
         run.OwnInstructions.Where(one => one.Instruction.Op.IsCall()).SelectMany(one => Causes[one.Path]).Where(callee => callee.IsCommitted);
 
     /// <summary>Whether a run has changed another entity after it had got a result.</summary>
-    public bool HasActedOn(Run run, Observation seen) => run.CallsAfter(seen).Any(path => run.Observations.Any(call =>
-        call.Path == path && call.Op.IsCall() && Find(call.Result) is { IsCommitted: true }));
+    public bool HasActedOn(Run run, Observation seen) => run.CallsAfter(seen).Any(path => HasChanged(run, path));
+
+    /// <summary>Whether a run has made such a change in code that had to wait for the result.</summary>
+    public bool HasReactedTo(Run run, Observation seen) => run.CallsAfter(seen).Any(path => Awaits(path, seen.Path) && HasChanged(run, path));
 
     public Run? Find(long id) => runs.GetValueOrDefault(id);
 
@@ -80,6 +82,19 @@ internal sealed partial class Evidence(History history)
             };
         }
     }
+
+    /// <summary>Whether an instruction follows another in one sequence, which awaits that one.</summary>
+    private static bool Awaits(string later, string earlier)
+    {
+        var parts = earlier.Split('.');
+        var shared = parts.Zip(later.Split('.')).TakeWhile(pair => pair.First == pair.Second).Count();
+        return !IsOneOf(parts[shared - 1], Op.Together, Op.Race, Op.Parallel) && !parts[shared..].Any(part => IsOneOf(part, Op.Abandon));
+
+        static bool IsOneOf(string part, params Op[] ops) => ops.Any(op => part.EndsWith(Instruction.WordOf(op), StringComparison.Ordinal));
+    }
+
+    private bool HasChanged(Run run, string path) =>
+        run.Observations.Any(call => call.Path == path && call.Op.IsCall() && Find(call.Result) is { IsCommitted: true });
 
     [GeneratedRegex("\"work\":\"([^\"]+)\"", RegexOptions.IgnoreCase)]
     private static partial Regex WorkArgument();

@@ -4,7 +4,7 @@ using Divvy.Programs.Recording;
 
 namespace Divvy.Programs.Model;
 
-/// <summary>What code that runs again must see again: the results, failures and timeouts that it has acted on, and the same
+/// <summary>What code that runs again must see again: the results and failures that it has acted on, and the same
 /// identifiers. A run that has ended sends nothing more. <see cref="ReplayRules"/> has what it must not see again.</summary>
 internal sealed class RerunRules(Evidence evidence)
 {
@@ -68,7 +68,7 @@ internal sealed class RerunRules(Evidence evidence)
         foreach (var seen in run.Observations.Where(seen => seen.Op.IsCall() && ReplayRules.ThrowerOf(seen.Result) is not ""))
         {
             var callee = evidence.Causes[seen.Path].FirstOrDefault(callee => callee.IsCommitted && callee.Began > run.Ended);
-            if (callee is not null && evidence.HasActedOn(run, seen) && !history.WentBack(run.Began, callee.Ended))
+            if (callee is not null && evidence.HasReactedTo(run, seen) && !history.WentBack(run.Began, callee.Ended))
                 evidence.Report("reruns", "a call has taken effect after its failure was acted on", callee, $"after {run}", same);
         }
     }
@@ -85,9 +85,8 @@ internal sealed class RerunRules(Evidence evidence)
                 evidence.Report("identifiers", "NewId differs in a later run", later, $"after #{earlier.Id}", same);
             if (seen.Op == Op.Within && seen.Result != first.Result && evidence.HasActedOn(earlier, first) && earlier.Ended <= later.Began)
             {
-                var problem = seen.Result == Execution.TimedOut ? "a timeout has expired only in a later run" : "a timeout is not repeated";
                 if (!history.MayDelayReplay(later))
-                    evidence.Report("reruns", problem, later, $"in {seen.Path}", same);
+                    evidence.Report("reruns", "a timeout has expired only in a later run", later, $"in {seen.Path}", same);
                 return;
             }
 

@@ -41,7 +41,7 @@ internal sealed class Journal
         if (stored.Count > 0)
         {
             Trim();
-            unmatched = new(steps.Values);
+            unmatched = new(steps.Values.OrderBy(step => step.Rank));
         }
 
         foreach (var step in steps.Values)
@@ -115,8 +115,14 @@ internal sealed class Journal
     {
         var entries = Pages.Entries.ToList();
         Replay(entries);
-        var needed = CountNeeded(entries);
-        var isCut = TryMoveLateReplies(entries[..needed]) || (needed < entries.Count && Pages.TryCut(needed, []));
+        var head = 1 + entries.FindLastIndex(entry => entry.IsCall && steps.ContainsKey(entry.Step));
+        var intents = entries[..head].Where(entry => entry.Intent is not null).Select(entry => entry.Step).ToHashSet();
+        var tail = entries[head..].ConvertAll(entry => Shorten(entry, intents));
+        var same = tail.TakeWhile((entry, index) => ReferenceEquals(entry, entries[head + index])).Count();
+        var needed = 1 + tail.FindLastIndex(entry => entry is not null);
+        // The replies that are needed take the place of forgotten entries, if one write can do that.
+        var isCut = (same < tail.Count && Pages.TryCut(head + same, [.. tail[same..].OfType<JournalEntry>()]))
+            || (needed < tail.Count && Pages.TryCut(head + needed, []));
         if (isCut)
             Replay(Pages.Entries);
     }
@@ -176,10 +182,16 @@ internal sealed class Journal
     private JournalStep Add(JournalEntry call)
     {
         lastStep = call.Step;
-        if (call.HasReplaces && steps.GetValueOrDefault(call.Replaces) is { MayHaveEffect: false })
+        var rank = call.Step;
+        if (call.HasReplaces && steps.GetValueOrDefault(call.Replaces) is { MayHaveEffect: false } replaced)
+        {
             steps.Remove(call.Replaces);
+            rank = replaced.Rank;
+        }
+
         return steps[call.Step] = new(call.Step, call.Intent?.Hash ?? call.ReadHash, call.Intent)
         {
+            Rank = rank,
             Sketch = call.Sketch,
             SortedSketch = call.SortedSketch,
             FollowsOutside = call.FollowsOutside,
@@ -194,32 +206,20 @@ internal sealed class Journal
         Pages.Append(entry);
     }
 
-    /// <summary>The reply of a concurrent call can follow forgotten calls. It then takes their place.</summary>
-    private bool TryMoveLateReplies(List<JournalEntry> entries)
+    /// <summary>What the next run needs of an entry that follows the last call that it needs; null: nothing.</summary>
+    /// <param name="entry">The entry.</param>
+    /// <param name="intents">The changes that stay in the pages.</param>
+    private JournalEntry? Shorten(JournalEntry entry, HashSet<int> intents)
     {
-        var lastKept = entries.FindLastIndex(entry => entry.IsCall && steps.ContainsKey(entry.Step));
-        if (entries.FindIndex(lastKept + 1, entry => entry.IsCall) is not (>= 0 and var firstForgotten))
-            return false;
-        var firstStep = entries[firstForgotten].Step;
-        var replies = entries[firstForgotten..].FindAll(entry => entry.IsReply && entry.Step < firstStep);
-        return Pages.TryCut(firstForgotten, replies);
-    }
-
-    private int CountNeeded(List<JournalEntry> entries)
-    {
-        var needed = 1 + entries.FindLastIndex(entry =>
-            steps.TryGetValue(entry.Step, out var step) && (entry.IsCall || (entry.IsReply && step.EndedAfter >= 0)));
-        Dictionary<int, int> begun = [];
-        foreach (var (index, entry) in entries.Index())
-        {
-            if (entry.IsCall)
-                begun[entry.Step] = index;
-            // A forgotten call that stays in the pages would look unfinished without its reply.
-            else if (entry.IsReply && !steps.ContainsKey(entry.Step) && begun[entry.Step] < needed)
-                needed = Math.Max(needed, index + 1);
-        }
-
-        return needed;
+        if (!entry.IsReply)
+            return null;
+        if (steps.TryGetValue(entry.Step, out var step))
+            return step.EndedAfter >= 0 ? entry : null;
+        // A forgotten change would look unfinished without any reply.
+        if (!intents.Contains(entry.Step) || entry is { HasReplyPart: true, IsLast: false })
+            return null;
+        var isShort = entry is { HasLostReply: true, LostReply: false };
+        return isShort ? entry : new() { Step = entry.Step, LostReply = false };
     }
 
     /// <exception cref="InvalidDataException">The entries are damaged.</exception>
@@ -269,10 +269,12 @@ internal sealed class Journal
         var lastEffect = Steps.LastOrDefault(step => step.MayHaveEffect)?.Number ?? -1;
         foreach (var step in Steps.Where(step => step.EndedAfter >= lastEffect || step.EndedAfter < 0).ToList())
         {
-            if (!step.MayHaveEffect)
-                steps.Remove(step.Number);
-            else if (step.IsOpen)
+            // Such a read keeps its place without a reply, or it would take that of a later equal read.
+            var isEarlierRead = step.Intent is null && step.Number < lastEffect;
+            if (step.IsOpen || isEarlierRead)
                 step.Reopen();
+            else if (!step.MayHaveEffect)
+                steps.Remove(step.Number);
         }
     }
 }

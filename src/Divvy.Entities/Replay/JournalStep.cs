@@ -11,6 +11,9 @@ internal sealed class JournalStep(int number, ByteString hash, Intent? intent)
 {
     public int Number => number;
 
+    /// <summary>Orders equal calls. A call that is made again keeps its rank.</summary>
+    public int Rank { get; init; }
+
     public ByteString Hash => hash;
 
     /// <summary>Its <see cref="CallSketch"/>; empty: it has none.</summary>
@@ -58,10 +61,11 @@ internal sealed class JournalStep(int number, ByteString hash, Intent? intent)
         MayHaveEffect = intent is not null && mayHaveEffect;
     }
 
-    /// <summary>Forgets a failure whose outcome is unknown.</summary>
+    /// <summary>Forgets the reply of a read, or a failure whose outcome is unknown.</summary>
     public void Reopen()
     {
         Reply = null;
+        IsLost = false;
         EndedAfter = -1;
     }
 }

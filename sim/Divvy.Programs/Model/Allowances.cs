@@ -406,7 +406,8 @@ internal static partial class Allowances
 
     /// <summary>E27: a quarantine parks work at once, and keeps it from running. The simulator says where it has accepted one.</summary>
     public static bool MayFollowFromQuarantine(Finding finding) =>
-        finding.Problem is "work is parked before its last attempt" or "work that has a failure handler is parked" or "work does not run";
+        finding.Problem is "work is parked before its last attempt" or "work that has a failure handler is parked" or "work does not run"
+            or "work that was not to be parked has vanished at a drop";
 
     /// <summary>E4: nothing is stored of a run that was interrupted or has found no room, so its occurrence has not begun, and
     /// does not hold up an expiry.</summary>

@@ -51,6 +51,8 @@ internal sealed class WorkRules(Evidence evidence)
         var details = $"{work}, with {work.Attempts.Count} attempts and {work.Handlers.Count} runs of handlers";
         var check = hasFailed ? "failures" : work.Check;
         var finding = new Finding(check, "work has neither ended nor is it parked", work.Parent?.Entity ?? work.Entity, details);
+        if (work.Attempts.Count > 0 && history.Happened(work.Attempts[^1].Ended, history.Ended, Op.Drop))
+            finding = finding with { Problem = "work that was not to be parked has vanished at a drop", Entity = work.Entity };
         // No stored value shows that a record is still to come.
         evidence.Findings.Add(finding with { IsPending = work.Op == Op.Record });
     }

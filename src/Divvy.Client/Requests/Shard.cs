@@ -1,6 +1,5 @@
 using Divvy.Client.Hosting;
 using Divvy.Client.Overload;
-using Divvy.Client.Requests;
 using Divvy.Core.Identity;
 
 namespace Divvy.Client.AspNetCore;

@@ -5,7 +5,6 @@ using Divvy.Client.Calls.Wire;
 using Divvy.Client.Hosting;
 using Divvy.Client.Http;
 using Divvy.Client.Overload;
-using Divvy.Client.Requests;
 
 namespace Divvy.Client.Calls.Server;
 

@@ -4,7 +4,6 @@ using Divvy.Client.Connections;
 using Divvy.Client.Framing;
 using Divvy.Client.Hosting;
 using Divvy.Client.Overload;
-using Divvy.Client.Requests;
 
 namespace Divvy.Client.Calls.Server;
 

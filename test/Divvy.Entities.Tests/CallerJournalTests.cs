@@ -6,7 +6,6 @@ using Divvy.Client.Peers;
 using Divvy.Core.Keys;
 using Divvy.Entities.Protocol;
 using Divvy.Entities.Tests.Fixtures;
-using Divvy.StorageFormats;
 using Google.Protobuf;
 using Microsoft.Extensions.DependencyInjection;
 

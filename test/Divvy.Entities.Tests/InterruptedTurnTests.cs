@@ -1,7 +1,6 @@
 using Divvy.Client.Storage;
 using Divvy.Entities.Tests.Fixtures;
 using Divvy.StorageFormats;
-using Divvy.TestKit;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Divvy.Entities.Tests;

@@ -1,4 +1,3 @@
-using Divvy.Programs.Application;
 using Divvy.Programs.Language;
 using Divvy.Programs.Recording;
 

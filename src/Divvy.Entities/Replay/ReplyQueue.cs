@@ -1,5 +1,3 @@
-using Divvy.Entities.Protocol;
-
 namespace Divvy.Entities;
 
 /// <summary>Decides which reply the code of a run gets next, and records that order (E32 in docs/design/entities.md).

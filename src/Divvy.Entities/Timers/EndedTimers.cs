@@ -1,4 +1,3 @@
-using Divvy.Client.Storage;
 using Divvy.StorageFormats;
 
 namespace Divvy.Entities;

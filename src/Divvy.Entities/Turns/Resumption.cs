@@ -1,5 +1,4 @@
 using Divvy.Client.Storage;
-using Divvy.Entities.Protocol;
 
 namespace Divvy.Entities;
 

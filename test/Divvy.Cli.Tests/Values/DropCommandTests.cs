@@ -63,7 +63,11 @@ public sealed class DropCommandTests : IAsyncLifetime
 
         (await RefundOfAsync("ann")).ShouldBe(new()
         {
-            EffectId = effect, IsCancelled = true, MayHaveRun = true, Message = "An operator has dropped the work.", Attempts = 1,
+            EffectId = effect,
+            IsCancelled = true,
+            MayHaveRun = true,
+            Message = "An operator has dropped the work.",
+            Attempts = 1,
         });
     }
 

@@ -12,12 +12,27 @@ internal static class Branches
 
     /// <summary>Whether <paramref name="function"/> is a branch in which <paramref name="operation"/> can follow an
     /// await with <c>ConfigureAwait(false)</c>.</summary>
-    public static bool HasLeftContext(IOperation function, IOperation operation)
+    public static bool HasLeftContext(IOperation function, IOperation operation) =>
+        FindBefore(function, operation, LeavesContext) is not null;
+
+    /// <summary>A matching operation of a branch that <paramref name="operation"/> can follow; null: there is none.
+    /// </summary>
+    public static IOperation? FindBefore(IOperation operation, Func<IOperation, bool> matches) => Ancestors(operation)
+        .Select(outer => FindBefore(outer, operation, matches))
+        .FirstOrDefault(found => found is not null);
+
+    /// <summary>Whether the task of a call can run beside other code of its method.</summary>
+    public static bool IsConcurrent(IInvocationOperation call) => IsConcurrentUse(call, []);
+
+    public static bool IsTask(ITypeSymbol? type) => EntityClass.Is(type, "System.Threading.Tasks", "Task", "ValueTask");
+
+    private static IOperation? FindBefore(IOperation function, IOperation operation, Func<IOperation, bool> matches)
     {
         if (!IsFunction(function))
-            return false;
-        var exits = function.Descendants().Where(one => LeavesContext(one) && FunctionOf(one) == function);
-        return exits.Any(exit => CanFollow(operation, exit)) && IsConcurrent(function, []);
+            return null;
+        var own = function.Descendants().Where(one => matches(one) && FunctionOf(one) == function);
+        var found = own.FirstOrDefault(one => CanFollow(operation, one));
+        return found is not null && IsConcurrent(function, []) ? found : null;
     }
 
     private static bool IsFunction(IOperation operation) =>
@@ -59,8 +74,11 @@ internal static class Branches
         var uses = function is ILocalFunctionOperation local
             ? LocalUses.OfFunction(local)
             : LocalUses.Of(function.Parent!);
-        return uses.Any(use => !IsAwaited(use) || (FunctionOf(use) is { } caller && IsConcurrent(caller, seen)));
+        return uses.Any(use => IsConcurrentUse(use, seen));
     }
+
+    private static bool IsConcurrentUse(IOperation use, HashSet<IOperation> seen) =>
+        !IsAwaited(use) || (FunctionOf(use) is { } caller && IsConcurrent(caller, seen));
 
     /// <summary>A delegate also counts if the call that takes it is awaited, as that of a retry policy is.</summary>
     private static bool IsAwaited(IOperation use)
@@ -69,11 +87,8 @@ internal static class Branches
         if (task?.Parent is IInvocationOperation { TargetMethod.Name: "ConfigureAwait" })
             task = task.Parent;
         // The task that a function returns is that of its caller.
-        return task?.Parent is IAwaitOperation or IReturnOperation && IsTask(task);
+        return task?.Parent is IAwaitOperation || (task?.Parent is IReturnOperation && IsTask(task.Type));
     }
-
-    private static bool IsTask(IOperation value) =>
-        value.Parent is IAwaitOperation || EntityClass.Is(value.Type, "System.Threading.Tasks", "Task", "ValueTask");
 
     /// <summary>The call that invokes or takes a delegate; null: there is none.</summary>
     private static IOperation? CallOf(IOperation function) => function.Parent switch

@@ -65,7 +65,7 @@ internal sealed class ChangeFinder(StateUse uses)
         if (EntityClass.Is(method.ContainingType, EntityClass.Library, collections))
             return collectionChanges.Contains(method.Name);
         // Parallel code would get its identifiers in another order in each run.
-        if (method.Name == "NewId" && EntityClass.Is(method.ContainingType, EntityClass.Library, "Entity"))
+        if (IdentifierOrder.IsNewId(method))
             return true;
         var isOfState = IsStored(receiver);
         if (isOfState && HarmlessCode.ChangesCollection(method))

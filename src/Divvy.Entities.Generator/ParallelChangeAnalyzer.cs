@@ -6,7 +6,8 @@ using Microsoft.CodeAnalysis.Operations;
 namespace Divvy.Entities.Generator;
 
 /// <summary>Finds the changes of an entity in code that has left its turn's synchronization context. Only that context
-/// keeps the pieces of a turn from running in parallel.</summary>
+/// keeps the pieces of a turn from running in parallel. Also finds identifiers that depend on a race of branches.
+/// </summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 public sealed class ParallelChangeAnalyzer : DiagnosticAnalyzer
 {
@@ -16,14 +17,30 @@ public sealed class ParallelChangeAnalyzer : DiagnosticAnalyzer
             + " {1}",
         DiagnosticSeverity.Warning);
 
+    private static readonly DiagnosticDescriptor identifierOrder = EntityRules.Rule(
+        "DIVVY015", "Concurrent branches take their identifiers in any order",
+        "This branch calls NewId after it has awaited {0}, so another run can give it the identifier of another branch,"
+            + " and is then stopped: call NewId before the first await",
+        DiagnosticSeverity.Warning);
+
     public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } =
-        ImmutableArray.Create(parallelChange);
+        ImmutableArray.Create(parallelChange, identifierOrder);
 
     public override void Initialize(AnalysisContext context)
     {
         context.EnableConcurrentExecution();
         context.ConfigureGeneratedCodeAnalysis(GeneratedCodeAnalysisFlags.None);
         context.RegisterOperationBlockAction(Check);
+        context.RegisterOperationAction(CheckIdentifier, OperationKind.Invocation);
+    }
+
+    /// <summary>It also applies outside of entities, where the handlers of keyed requests run again.</summary>
+    private static void CheckIdentifier(OperationAnalysisContext context)
+    {
+        if (IdentifierOrder.FindWaitBefore(context.Operation) is not { } wait)
+            return;
+        var name = $"{wait.ContainingType.Name}.{wait.Name}";
+        context.ReportDiagnostic(Diagnostic.Create(identifierOrder, context.Operation.Syntax.GetLocation(), name));
     }
 
     private static void Check(OperationBlockAnalysisContext context)

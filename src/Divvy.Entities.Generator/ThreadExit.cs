@@ -30,6 +30,14 @@ internal sealed class ThreadExit(string place, string remedy)
         return null;
     }
 
+    /// <summary>Whether a method belongs neither to the project nor to Divvy. A generated call of an entity is Divvy's.
+    /// </summary>
+    public static bool IsOfLibrary(IMethodSymbol method) =>
+        method.OriginalDefinition.DeclaringSyntaxReferences.IsEmpty
+        && method.MethodKind != MethodKind.DelegateInvoke
+        && method.ContainingNamespace.ToDisplayString() != EntityClass.Library
+        && !UnawaitedCallAnalyzer.CallsEntity(method);
+
     private static ThreadExit? OfDelegate(IOperation function) =>
         LocalUses.Of(function).Select(OfUse).FirstOrDefault(exit => exit is not null);
 
@@ -55,6 +63,9 @@ internal sealed class ThreadExit(string place, string remedy)
             || EntityClass.Is(type, "System.Linq", "ParallelEnumerable")
             || EntityClass.Is(type, "System.Threading", "ThreadPool")
             || (EntityClass.Is(type, Tasks, "Task", "TaskFactory") && UsesThreadPool(call));
+        // A library that awaits with ConfigureAwait(false), as retry policies do, calls the delegate on the pool.
+        leaves |= IsOfLibrary(method) && Branches.IsTask(method.ReturnType) && !Branches.IsTask(type)
+            && type.Name != "TaskFactory" && Branches.IsConcurrent(call);
         return leaves ? new($"in a delegate of {type.Name}.{method.Name}", ReturnResult) : null;
     }
 

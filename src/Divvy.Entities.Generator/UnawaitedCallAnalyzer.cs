@@ -34,7 +34,7 @@ public sealed class UnawaitedCallAnalyzer : DiagnosticAnalyzer
     }
 
     /// <summary>The parameter's name tells a generated method from an extension of the application.</summary>
-    private static bool CallsEntity(IMethodSymbol method) =>
+    internal static bool CallsEntity(IMethodSymbol method) =>
         method.Parameters.FirstOrDefault() is { Name: "__entity" } receiver
         && EntityClass.Is(receiver.Type, EntityClass.Library, "EntityRef");
 

@@ -23,6 +23,7 @@ public sealed class ParallelChangeTests
     [InlineData("new Thread", "new Thread(new ThreadStart(() => State.Sum++)).Start();")]
     [InlineData("Task.ContinueWith", "await other.ReadAsync().ContinueWith(read => State.Sum = read.Result);")]
     [InlineData("Task.ContinueWith", "await Task.Delay(1).ContinueWith(_ => State.Sum++, TaskScheduler.Default);")]
+    [InlineData("LibraryPolicy.RetryAsync", "await Task.WhenAll(all.Select(async _ => await Policy.RetryAsync(async () => State.Sum += await other.ReadAsync())));")]
     [InlineData("timer", "using var timer = new Timer(_ => State.Sum++, null, 0, 1);")]
     [InlineData("timer", "TimeProvider.System.CreateTimer(_ => State.Sum++, null, default, default);")]
     [InlineData("timer", "new System.Timers.Timer().Elapsed += (_, _) => State.Sum++;")]
@@ -90,12 +91,37 @@ public sealed class ParallelChangeTests
     [InlineData("var items = State.Items; items = []; await Task.Run(() => items.Add(1));")]
     [InlineData("await Task.Delay(1).ContinueWith(_ => State.Sum++, TaskScheduler.FromCurrentSynchronizationContext());")]
     [InlineData("await Task.Factory.StartNew(_ => { }, State.Sum++);")]
+    [InlineData("await Policy.RetryAsync(async () => State.Sum += await other.ReadAsync());")]
+    [InlineData("await Task.WhenAll(all.Select(_ => Task.Delay(1).ContinueWith(_ => State.Sum++, TaskScheduler.FromCurrentSynchronizationContext())));")]
     public async Task Code_ThatIsSequentialOrChangesNothing_IsNotReported(string body) => (await FindAsync(body)).ShouldBeEmpty();
 
-    private static async Task<List<Diagnostic>> FindAsync(string body)
+    [Theory]
+    [InlineData("Task.Delay", "await Task.Delay(one); NewId();")]
+    [InlineData("Task.Delay", "await Task.Delay(one); client.NewId();")]
+    [InlineData("Task.Delay", "while (one-- > 0) { NewId(); await Task.Delay(1); }")]
+    [InlineData("Stream.FlushAsync", "await System.IO.Stream.Null.FlushAsync().WaitAsync(TimeSpan.Zero); NewId();")]
+    [InlineData("SemaphoreSlim.WaitAsync", "await new SemaphoreSlim(1).WaitAsync(); NewId();")]
+    [InlineData("RetryAsync", "await Policy.RetryAsync(async () => await other.ReadAsync()); NewId();")]
+    [InlineData(null, "var id = NewId(); await Task.Delay(one);")]
+    [InlineData(null, "await other.ReadAsync().WaitAsync(TimeSpan.Zero); await Log.CountAsync(); NewId();")]
+    [InlineData(null, "await Task.WhenAll(other.ReadAsync()); await Task.Yield(); await Retry(null!); NewId();")]
+    public async Task NewId_InABranch_IsReportedAfterAWaitForALibrary(string? wait, string branch)
+    {
+        var found = await FindAsync($"EntityClient client = null!; await Task.WhenAll(all.Select(async one => {{ {branch} }}));", "DIVVY015");
+
+        found.Count.ShouldBe(wait is null ? 0 : 1);
+        found.ShouldAllBe(one => one.GetMessage(null).Contains(wait!));
+    }
+
+    [Fact]
+    public async Task NewId_InSequentialCode_IsNotReported() =>
+        (await FindAsync("await Task.Delay(1); NewId(); await Retry(async () => { await Task.Delay(1); NewId(); });", "DIVVY015")).ShouldBeEmpty();
+
+    private static async Task<List<Diagnostic>> FindAsync(string body, string id = "DIVVY014")
     {
         var source = $$"""
             using System.Linq;
+            using Policy = Divvy.Entities.Tests.Fixtures.LibraryPolicy;
             public class S
             {
                 public int Field;
@@ -118,10 +144,11 @@ public sealed class ParallelChangeTests
             }
             """;
         var analyzer = GeneratorTests.Load<DiagnosticAnalyzer>("ParallelChangeAnalyzer");
+        var library = MetadataReference.CreateFromFile(typeof(Fixtures.LibraryPolicy).Assembly.Location);
 
-        var found = await GeneratorTests.Generate(source, out _).WithAnalyzers([analyzer]).GetAllDiagnosticsAsync();
+        var found = await GeneratorTests.Generate(source, out _).AddReferences(library).WithAnalyzers([analyzer]).GetAllDiagnosticsAsync();
 
         found.Where(one => one.Severity == DiagnosticSeverity.Error || one.Id.StartsWith("AD", StringComparison.Ordinal)).ShouldBeEmpty();
-        return [.. found.Where(one => one is { Id: "DIVVY014", Severity: DiagnosticSeverity.Warning })];
+        return [.. found.Where(one => one.Id == id && one.Severity == DiagnosticSeverity.Warning)];
     }
 }

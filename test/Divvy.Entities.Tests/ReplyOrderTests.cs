@@ -55,6 +55,49 @@ public sealed class ReplyOrderTests
         (await world["lines"].ItemsAsync()).ShouldBe(["1 is line 1", "0 is line 2"]);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(TimeReadings.MaxPerChange + 5)]
+    public async Task Time_ThatWasReadBeforeAChange_IsTheSameInTheRetry(int readings)
+    {
+        await using var world = await World.StartAsync();
+        List<DateTimeOffset> ends = [];
+        world.Programs["offer"] = async run =>
+        {
+            var first = Enumerable.Range(0, readings).Select(_ => run.Now()).ToList()[0];
+            await run["wallet"].AppendAsync($"{first:O}");
+            await run["wallet"].AppendAsync($"{run.Now():O}");
+            ends.Add(run.Now());
+            await world.Script.RunAsync("end", default);
+            return "done";
+        };
+
+        await RunTwiceAsync(world, "offer");
+
+        (await world.Scripted("k").ResultsAsync()).ShouldBe(["done"]);
+        (await world["wallet"].ItemsAsync()).Count.ShouldBe(2);
+        (ends[^1] - ends[0]).ShouldBeGreaterThanOrEqualTo(TimeSpan.FromMinutes(1));
+    }
+
+    [Fact]
+    public async Task Deadline_ThatPassesWhileNothingWasChanged_IsSeenByTheRetry()
+    {
+        await using var world = await World.StartAsync();
+        var until = world.Clock.GetUtcNow().AddSeconds(50);
+        world.Programs["offer"] = async run =>
+        {
+            await run["wallet"].AppendAsync("reserve");
+            if (run.Now() >= until)
+                return "expired";
+            await run["wallet"].AppendAsync("end");
+            return "done";
+        };
+
+        await RunTwiceAsync(world, "offer");
+
+        (await world.Scripted("k").ResultsAsync()).ShouldBe(["expired"]);
+    }
+
     [Fact]
     public async Task RecordedReply_DoesNotWaitForABranchThatIsSlowerInTheRetry()
     {

@@ -34,8 +34,9 @@ public abstract class Entity : IEntityContract
     /// that has caused them.</summary>
     protected EntityCallContext CallContext => Turn.CallContext;
 
-    /// <summary>The time of the clock that timers use. A test can replace it.</summary>
-    protected DateTimeOffset Now => Turn.Context.Now;
+    /// <summary>The time of the clock that timers use. A test can replace it. When a turn runs again, it gets the times
+    /// that it has read before its last call that has changed another entity.</summary>
+    protected DateTimeOffset Now => Turn.ReadTime();
 
     /// <summary>Identifies this turn. It is the same when the turn runs again after a crash or a failure, so pass it to
     /// other systems as their idempotency key. Each occurrence of a timer has its own.</summary>
@@ -94,7 +95,7 @@ public abstract class Entity : IEntityContract
     protected EntitySender<T> Schedule<T>(string name, TimeSpan dueIn)
         where T : class, IEntityContract => dueIn == Timeout.InfiniteTimeSpan
             ? Turn.Changes.Begin<T>(_ => CancelTimer(name))
-            : Schedule<T>(name, Now + dueIn);
+            : Schedule<T>(name, Turn.Context.Now + dueIn);
 
     /// <summary>Sets a timer that calls a method of this entity once, at a given time. It replaces the timer with the
     /// same name.</summary>
@@ -109,7 +110,7 @@ public abstract class Entity : IEntityContract
         where T : class, IEntityContract
     {
         ArgumentNullException.ThrowIfNull(recurrence);
-        return Schedule<T>(name, TimerPolicy.First(recurrence.Schedule, Now), recurrence.Schedule);
+        return Schedule<T>(name, TimerPolicy.First(recurrence.Schedule, Turn.Context.Now), recurrence.Schedule);
     }
 
     /// <summary>Cancels a timer, even if it is due, is being retried or is parked. An occurrence that has changed

@@ -28,14 +28,17 @@ internal sealed class Journal
     private readonly UnmatchedSteps? unmatched;
     private readonly HashSet<string> receiptNames = [];
     private readonly HashSet<ByteString>? causes;
+    private readonly TimeReadings? times;
     private int lastStep = -1;
     private int replyCount;
     private bool needsRestartEntry;
 
     /// <param name="stored">The pages that earlier runs have stored.</param>
     /// <param name="maxPageBytes">The size limit of a page.</param>
-    public Journal(List<JournalPage> stored, int maxPageBytes)
+    /// <param name="times">Gets the recorded times, and supplies new ones; null: the code reads none.</param>
+    public Journal(List<JournalPage> stored, int maxPageBytes, TimeReadings? times = null)
     {
+        this.times = times;
         Pages = new(stored, maxPageBytes);
         needsRestartEntry = stored.Count > 0;
         if (stored.Count > 0)
@@ -175,6 +178,9 @@ internal sealed class Journal
             entry.SortedSketch = call.SortedSketch;
         }
 
+        entry.Times = entry.Intent is null ? null : times?.Take();
+        if (entry.Times is not null && entry.CalculateSize() > Pages.MaxPartBytes)
+            entry.Times = null;
         Append(entry);
         return Add(entry);
     }
@@ -234,6 +240,8 @@ internal sealed class Journal
             {
                 case JournalEntry.KindOneofCase.ReadHash or JournalEntry.KindOneofCase.Intent:
                     Add(entry);
+                    if (entry.Times is { } read)
+                        times?.Load(read);
                     break;
                 case JournalEntry.KindOneofCase.ReplyPart:
                     reply.Write(entry.ReplyPart.Span);

@@ -12,8 +12,8 @@ namespace Divvy.Entities;
 /// that no more are accepted.</para></remarks>
 internal abstract class JournaledCalls
 {
-    private const string Advice = " Create identifiers with NewId, and keep the time and random values out of calls."
-        + " After an exception, other turns can change the state before the next attempt.";
+    private const string Advice = " Create identifiers with NewId, and keep random values and the system's clock out of"
+        + " calls. After an exception, other turns can change the state before the next attempt.";
 
     private readonly Lock gate = new();
     private readonly Journal journal;
@@ -52,6 +52,9 @@ internal abstract class JournaledCalls
 
     /// <summary>Whether a call of this or an earlier run has taken effect, or may have.</summary>
     public bool HasEffects => Inspect(static journal => journal.HasEffects);
+
+    /// <summary>Whether the run has yet to make a change that an earlier run has made.</summary>
+    public bool IsReplaying => Inspect(static journal => journal.UnmatchedEffects > 0);
 
     /// <inheritdoc cref="JournalPages.IsOfOlderVersion"/>
     public bool IsOfOlderVersion => journal.Pages.IsOfOlderVersion;
@@ -140,8 +143,7 @@ internal abstract class JournaledCalls
     }
 
     /// <summary>Says that the run has not made all recorded changes; null: it has.</summary>
-    public string? FindMissingCall() =>
-        Inspect(static journal => journal.UnmatchedEffects > 0) ? DescribeMissingCall() : null;
+    public string? FindMissingCall() => IsReplaying ? DescribeMissingCall() : null;
 
     /// <summary>Waits for what must precede any call.</summary>
     protected virtual Task PrepareAsync() => Task.CompletedTask;

@@ -202,7 +202,7 @@ internal sealed class TurnCalls : JournaledCalls
     /// <summary>Pages that expire are all stored again by each run, so that none expires before the first.</summary>
     private static Journal Open(EntityTurn turn, List<JournalPage> pages)
     {
-        var journal = new Journal(pages, StoredJournal.PageBytes(turn.Context.Store.MaxValueBytes));
+        var journal = new Journal(pages, StoredJournal.PageBytes(turn.Context.Store.MaxValueBytes), turn.Times);
         if (pages.Count > 0 && turn.Source.RerunWindow(turn.Context.Options) is not null)
             journal.Pages.ChangeAll();
         return journal;

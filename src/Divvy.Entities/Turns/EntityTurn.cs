@@ -24,6 +24,7 @@ public sealed class EntityTurn
     private volatile Entity? entity;
     private StrongBox<Guid>? id;
     private Causes? causes;
+    private TimeReadings? times;
     private long incarnation;
     private int createdIds;
     private bool hasMethodEnded;
@@ -50,6 +51,8 @@ public sealed class EntityTurn
     internal EntityContext Context { get; }
 
     internal OpenShard Shard { get; }
+
+    internal TimeReadings Times => LazyInitializer.EnsureInitialized(ref times, static () => new());
 
     internal string Type { get; }
 
@@ -224,6 +227,8 @@ public sealed class EntityTurn
         if (!MayWrite)
             throw ReadOnly("must not change anything");
     }
+
+    internal DateTimeOffset ReadTime() => MayWrite ? Times.Read(Context.Now, calls?.IsReplaying == true) : Context.Now;
 
     internal Guid NewId() => DerivedIds.Of(Id, Interlocked.Increment(ref createdIds));
 

@@ -5,7 +5,7 @@ public sealed class Scripted(Programs programs, EntityClient entities) : Entity<
 {
     public async Task<string> Run(string program, CancellationToken cancellationToken)
     {
-        var result = await programs[program](new(entities, TurnId, DueAt, cancellationToken));
+        var result = await programs[program](new(entities, TurnId, DueAt, () => Now, cancellationToken));
         State.Add(result);
         return result;
     }
@@ -30,7 +30,7 @@ public sealed class Scripted(Programs programs, EntityClient entities) : Entity<
 }
 
 /// <summary>What a program knows of its turn.</summary>
-public sealed record Run(EntityClient Entities, Guid TurnId, DateTimeOffset? DueAt, CancellationToken Token)
+public sealed record Run(EntityClient Entities, Guid TurnId, DateTimeOffset? DueAt, Func<DateTimeOffset> Now, CancellationToken Token)
 {
     public EntityRef<Probe> this[string key] => Entities.Get<Probe>(key);
 }

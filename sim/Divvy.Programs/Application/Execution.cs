@@ -94,8 +94,8 @@ internal sealed partial class Execution(ProgramHost host, RunStart start, RunTic
         Observe(new(path, one.Op, one.Name, result));
         if (one.Op == Op.NewId)
             branch.Input += $" newid={result[..8]}";
-        if (one.Op == Op.Value)
-            branch.Input += $" value={result}";
+        if (one.Op is Op.Value or Op.Time)
+            branch.Input += $" {Instruction.WordOf(one.Op)}={result}";
     }
 
     /// <summary>Sends a request to an entity. The later calls of the branch depend on its result.</summary>

@@ -63,6 +63,8 @@ public abstract partial class Interpreter
                 return $"{NewId()} {TurnId}";
             case Op.Renew:
                 return $"{TryRenew(one.Name)}";
+            case Op.Time:
+                return $"{Now.ToUnixTimeMilliseconds()}";
             case Op.Value:
                 return $"{State.Value}";
             case var op when op.IsTimer():

@@ -75,7 +75,7 @@ internal sealed class GroupGenerator
         Op.Renew => [Op.Every, Op.Each, Op.Renew, Op.Wait],
         Op.Together => [Op.Call, Op.Do],
         Op.Race or Op.Parallel or Op.Compensate or Op.Peek => [Op.Call, Op.Send],
-        Op.If or Op.Value => [Op.Call, Op.Set],
+        Op.If or Op.Value or Op.Time => [Op.Call, Op.Set],
         _ when op.IsControl() => [Op.Call],
         _ => [],
     };
@@ -106,7 +106,7 @@ internal sealed class GroupGenerator
             place = place with { Entity = entity };
         }
 
-        if (!place.IsRepeated && !op.IsHandler() && !op.IsRecurring() && op is not (Op.Wait or Op.Read or Op.Peek or Op.List or Op.Stray) && random.Chance(repeatChance))
+        if (!place.IsRepeated && !op.IsHandler() && !op.IsRecurring() && op is not (Op.Wait or Op.Read or Op.Peek or Op.List or Op.Stray or Op.Time) && random.Chance(repeatChance))
         {
             var isSpread = one.Name is not "" && random.Chance(op.NamesEntity() ? 0.4 : 0.8);
             // Only messages and items fit into a turn in greater numbers.
@@ -130,7 +130,7 @@ internal sealed class GroupGenerator
         IsDetached = op is Op.Abandon or Op.Within or Op.Parallel || (place.IsDetached && op.IsControl()),
     };
 
-    private static bool DependsOnReplay(Instruction one) => one.Op is Op.Together or Op.Race or Op.Parallel or Op.Peek or Op.If;
+    private static bool DependsOnReplay(Instruction one) => one.Op is Op.Together or Op.Race or Op.Parallel or Op.Peek or Op.If or Op.Time;
 
     /// <summary>A branch that goes on only in a later run would take the identifiers and the recorded reads of another.</summary>
     private static void EndAtFlaky(List<Instruction> body)
@@ -185,7 +185,7 @@ internal sealed class GroupGenerator
         if (owner == Op.Compensate && place.Allows(Op.Call))
             body.AddRange(DrawCompensated(place));
         // What a turn decides matters only if a call follows.
-        if (body is [.., { Op: Op.Race or Op.Value }] && place.Allows(Op.Call))
+        if (body is [.., { Op: Op.Race or Op.Value or Op.Time }] && place.Allows(Op.Call))
             body.Add(Draw(Op.Call, place));
         if (body.Find(one => one.Op.IsTimer() || one.Op.IsEffect()) is { Times: 1 } work && random.Chance(0.1))
             body.Add(new(work.Op.IsTimer() ? Op.Disarm : Op.Cancel, work.Name));

@@ -10,8 +10,8 @@ public static class Swarm
 {
     private const int GroupsPerRound = 100_000;
 
-    /// <summary>Release 0.4.0 does not repeat the order of replies, replays calls that have changed nothing, and drops work in silence.</summary>
-    private static readonly Op[] beyondFormerRelease = [Op.Race, Op.Parallel, Op.Within, Op.Compensate, Op.Peek, Op.Stray];
+    /// <summary>Release 0.4.0 does not repeat the order of replies or the time, replays calls that have changed nothing, and drops work in silence.</summary>
+    private static readonly Op[] beyondFormerRelease = [Op.Race, Op.Parallel, Op.Within, Op.Compensate, Op.Peek, Op.Stray, Op.Time];
 
     public static Settings DrawSettings(ulong seed)
     {

@@ -10,7 +10,7 @@ public static class Grammar
     private static readonly Op[] calling =
         [.. Between(Op.Call, Op.NewId), .. Between(Op.Do, Op.As).Except([Op.If]), .. failing];
 
-    private static readonly Op[] inTurn = [.. Between(Op.Set, Op.Cancel), Op.Value, Op.If, .. calling];
+    private static readonly Op[] inTurn = [.. Between(Op.Set, Op.Cancel), Op.Value, Op.Time, Op.If, .. calling];
     private static readonly Op[] inWork = [Op.OnFailure, .. inTurn];
     private static readonly Op[] inEffect = [Op.Read, .. failing, .. handlers];
 

@@ -103,6 +103,9 @@ public enum Op
     /// <summary>Makes the state's value an argument of the following calls.</summary>
     Value,
 
+    /// <summary>Makes the time an argument of the following calls.</summary>
+    Time,
+
     /// <summary>Runs BODY.</summary>
     Do,
 

@@ -62,8 +62,18 @@ internal sealed class ProcessCluster(Fleet fleet, Journal journal) : ICluster, I
     public async Task<IReadOnlyList<ParkedWork>> ListParkedAsync() =>
         await ReadPagesAsync(HttpMethod.Get, "entities/work").SelectMany(page => page.Items).ToListAsync();
 
-    public async Task ChangeParkedAsync(bool drops) =>
-        await ReadPagesAsync(HttpMethod.Post, drops ? "entities/parked/drop" : "entities/parked/retry").LastAsync();
+    public async Task ChangeParkedAsync(bool drops)
+    {
+        try
+        {
+            await ReadPagesAsync(HttpMethod.Post, drops ? "entities/parked/drop" : "entities/parked/retry").LastAsync();
+        }
+        catch (IOException failure) when (failure.Message.Contains("drop with no-handler", StringComparison.Ordinal))
+        {
+            // An owner runs the former release. The scripts of such rounds park no work that has a handler.
+            await ReadPagesAsync(HttpMethod.Post, "entities/parked/drop?no-handler=true").LastAsync();
+        }
+    }
 
     public async Task PauseAsync(bool writes)
     {
@@ -159,7 +169,7 @@ internal sealed class ProcessCluster(Fleet fleet, Journal journal) : ICluster, I
         yield return page;
         while (page.Next is { } next)
         {
-            page = await node.AdminAsync<Page>(method, $"{route}?from={Uri.EscapeDataString(next)}");
+            page = await node.AdminAsync<Page>(method, $"{route}{(route.Contains('?') ? '&' : '?')}from={Uri.EscapeDataString(next)}");
             yield return page;
         }
     }

@@ -141,7 +141,7 @@ public sealed class EntitiesPageTests(Chromium chromium)
 
     private static async Task<WebApplication> AddInstanceAsync(TestCluster cluster)
     {
-        var instance = await cluster.RunAsync(services => services.AddShardStore("game").AddEntity<Gate>()
+        var instance = await cluster.RunAsync(services => services.AddShardStore("game").AddEntity<Gate>().AddEntity<Tower>()
             .AddEntityClient("game", options => options.MaxAttempts = 1)
             .Configure<ShardHostOptions>(options =>
             {
@@ -162,7 +162,7 @@ public sealed class Gate : Entity<List<string>>
         Send<Gate>(Key).Enter(guest);
     }
 
-    public void CallTower(string guest) => Send<Tower>("north").OnFailure(TurnAway).Announce(guest);
+    public void CallTower(string guest) => Seal.Use(seal => Send<Tower>("north").OnFailure(TurnAway).Announce(guest, seal));
 
     public void TurnAway(FinalFailure failure, string guest) => State.Add($"-{guest}");
 
@@ -178,8 +178,29 @@ public sealed class Gate : Entity<List<string>>
     public string Guests() => string.Concat(State);
 }
 
-/// <summary>No instance hosts it, so its messages are parked despite their handlers.</summary>
+/// <summary>It cannot read its messages, so they are parked despite their handlers.</summary>
 public sealed class Tower : Entity<List<string>>
 {
-    public void Announce(string guest) => State.Add(guest);
+    [RetryPolicy(Attempts = 1)]
+    public void Announce(string guest, Seal seal) => State.Add($"{guest} {seal.Version}");
+}
+
+/// <summary>An argument that only its sender can read, as after a deployment that has changed its type.</summary>
+public sealed class Seal
+{
+    [ThreadStatic]
+    private static bool isSending;
+
+    public int Version
+    {
+        get;
+        init => field = isSending || value == 0 ? value : throw new System.Text.Json.JsonException("The seal is broken.");
+    }
+
+    internal static void Use(Action<Seal> send)
+    {
+        isSending = true;
+        send(new() { Version = 1 });
+        isSending = false;
+    }
 }

@@ -71,6 +71,23 @@ public sealed class InterruptedTurnTests
     }
 
     [Fact]
+    public async Task ParkedCall_ThatIsFinishedBesideAJournalThatExpires_LeavesNoEpoch()
+    {
+        await using var world = await World.StartAsync(3);
+        await InterruptAsync(world, "call", () => world.Script.Fail("paid"));
+        await world.Cluster.WaitForEntitiesAsync();
+        var parked = Parked.Parser.ParseFrom((await world.ValuesAsync("k", ValueKind.Parked, nameof(Biller))).Single().Value.Bytes);
+        var other = new TurnIdentity(parked.Lane, "other");
+        await world.WriteAsync("k", other.EpochName(nameof(Biller)), new([1], 0));
+        await world.WriteAsync("k", $"{other.JournalName(nameof(Biller))}0", new([], world.Clock.GetUtcNow().AddDays(1).ToUnixTimeMilliseconds()));
+        world.Script.Steps.Clear();
+
+        await world.RetryParkedAsync("k", nameof(Biller));
+
+        (await world.ValuesAsync("k", ValueKind.Run, nameof(Biller))).Keys.ShouldHaveSingleItem().ShouldNotEndWith(TurnIdentity.Epoch);
+    }
+
+    [Fact]
     public async Task Call_ThatItsCallerCancelsAfterAChange_Finishes()
     {
         await using var world = await World.StartAsync(1);

@@ -366,9 +366,14 @@ internal static partial class Allowances
     public static bool MayRestartAt(this Work timer, DateTimeOffset time) =>
         timer.RenewedBy.Exists(run => run.Start.Now - Slack <= time && time <= run.EndedByClock + Slack);
 
-    /// <summary>docs/guides/timers.md, When a timer fires: a timer with Skip does not fire more than a minute late.</summary>
-    public static bool MayBeSkipped(this Work timer, DateTimeOffset due, Run run) =>
-        timer.Op == Op.Cron && run.EndedByClock + timer.History.ClockError + Slack + timer.Instruction.Duration - due > TimeSpan.FromMinutes(1);
+    /// <summary>docs/guides/timers.md, When a timer fires: a timer with Skip does not fire more than a minute late. A pause that
+    /// outlasts the run adds to that delay.</summary>
+    public static bool MayBeSkipped(this Work timer, DateTimeOffset due, Run run)
+    {
+        var pauses = timer.History.Operations.Where(one => one.Op == Op.Pause && one.Began <= run.Ended + Slack && one.Ended > run.Ended);
+        var earliest = run.EndedByClock + pauses.Select(one => one.Ended - run.Ended).DefaultIfEmpty().Max();
+        return timer.Op == Op.Cron && earliest + timer.History.ClockError + Slack + timer.Instruction.Duration - due > TimeSpan.FromMinutes(1);
+    }
 
     /// <summary>E22: the runs of one cause can have been parked, and then dropped, cancelled or deleted with their entity.</summary>
     public static bool MayBeRemoved(this Evidence evidence, Work work, List<Run> runs)

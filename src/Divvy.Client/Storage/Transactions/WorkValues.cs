@@ -81,12 +81,12 @@ internal readonly struct WorkValues(ShardTransaction transaction, string type, s
     }
 
     /// <summary>An epoch protects the receipts that a parked turn needs, so it ends with its lane's last journal.
-    /// </summary>
+    /// One that expires does not count, because it is not that of a parked turn.</summary>
     public void RemoveEpochIfUnused(string name)
     {
         if (!transaction.Contains(new(key, name)))
             return;
-        var lane = List(name[..^TurnIdentity.Epoch.Length]);
+        var lane = List(name[..^TurnIdentity.Epoch.Length]).Where(one => one.Value.ExpiresMs == 0);
         if (lane.All(one => one.Key.Name.EndsWith(TurnIdentity.Epoch, StringComparison.Ordinal)))
             TryRemove(new(key, name));
     }

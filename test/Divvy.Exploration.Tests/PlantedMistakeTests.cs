@@ -61,6 +61,20 @@ public sealed class PlantedMistakeTests(ITestOutputHelper output)
         result.Runs.ShouldContain(books ? "move Providers.Mail#1" : "crash-after Wallet.Add@bob#1");
     }
 
+    /// <summary>The shard returns if the request and the booking share it, so one run is not enough.</summary>
+    [Theory]
+    [InlineData("move Booking.Place#1; crash-after request:response#1")]
+    [InlineData("move request:journal#1; crash-after Booking.Paid#1")]
+    public async Task CorrectVersion_WhoseShardReturnsToItsFormerOwner_RunsItsEffects(string faults)
+    {
+        for (var round = 0; round < 6; round++)
+        {
+            var result = await FaultExplorer.RunAsync(run => Scenarios.BookAsync(run, Mistake.None), new() { Replay = faults });
+
+            result.MissedFaults.ShouldBe(0);
+        }
+    }
+
     [Theory]
     [InlineData("direct")]
     [InlineData("inbox")]

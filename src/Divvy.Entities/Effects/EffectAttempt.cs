@@ -95,7 +95,7 @@ internal sealed class EffectAttempt
     }
 
     private Task<EntityReply> StartAsync(CancellationToken stop, CancellationToken closed) =>
-        context.StepInterceptor?.AttemptAsync(run, hosted!.Class, method!, () => InvokeAsync(stop, closed))
+        context.StepInterceptor?.AttemptAsync(run, hosted!.Class, method!, () => InvokeAsync(stop, closed), closed)
         ?? InvokeAsync(stop, closed);
 
     private async Task<EntityReply> InvokeAsync(CancellationToken stop, CancellationToken closed)

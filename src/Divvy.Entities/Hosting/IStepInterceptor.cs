@@ -12,7 +12,8 @@ internal interface IStepInterceptor
     /// <summary>Names the turn that a transaction belongs to. It is called under the shard's lock.</summary>
     void NoteTurn(EntityTurn turn, bool hasFailed, ChangeSet changes);
 
-    /// <summary>Returns the outcome of an attempt, whose method <paramref name="invoke"/> runs.</summary>
+    /// <summary>Returns the outcome of an attempt, whose method <paramref name="invoke"/> runs.
+    /// <paramref name="closed"/> is cancelled when the shard has left.</summary>
     Task<EntityReply> AttemptAsync(
-        EffectRun run, Type effectClass, EffectMethod method, Func<Task<EntityReply>> invoke);
+        EffectRun run, Type effectClass, EffectMethod method, Func<Task<EntityReply>> invoke, CancellationToken closed);
 }

@@ -305,7 +305,7 @@ internal sealed class RunThread : SynchronizationContext, IThreadPoolWorkItem
             Schedule();
         }
 
-        signal.Wait();
+        signal.Wait(Timeout.Infinite);
     }
 
     /// <summary>Call it under the lock.</summary>

@@ -133,8 +133,8 @@ internal sealed class FaultyCluster(RunLog log, RequestPriority priority, IColle
         return !spare.IsDown;
     }
 
-    /// <summary>Whether a planned move is taking the shard of a key from an instance.</summary>
-    public bool HasMovedAway(TestInstance owner, string space, string key) => moves.Any(move =>
+    /// <summary>Whether an instance was told to give up the shard of a key, and admits no calls to it.</summary>
+    public bool IsClosedAfterMove(TestInstance owner, string space, string key) => moves.Any(move =>
         move.Owner == owner && move.Space == space && Cluster.ShardOf(key, space).Shard == move.Shard
         && !owner.Hosts.Single(one => one.Namespace == space).IsOpen(move.Shard));
 

@@ -65,15 +65,13 @@ internal sealed class StepInterceptor(FaultyCluster cluster, TestInstance instan
     }
 
     public async Task<EntityReply> AttemptAsync(
-        EffectRun run, Type effectClass, EffectMethod method, Func<Task<EntityReply>> invoke)
+        EffectRun run, Type effectClass, EffectMethod method, Func<Task<EntityReply>> invoke, CancellationToken closed)
     {
         await BeforeWorkAsync().ConfigureAwait(false);
         await HaltIfDownAsync(default).ConfigureAwait(false);
         if (!cluster.Started.IsCompleted)
             return await invoke().ConfigureAwait(false);
-        // Whether a former owner still starts an attempt is a race, so a replay could differ.
-        if (cluster.HasMovedAway(instance, run.Namespace, run.Entity.Key))
-            await Task.Delay(Timeout.Infinite).ConfigureAwait(false);
+        await HaltIfLeavingAsync(run, closed).ConfigureAwait(false);
         var (step, fault) = Log.Reach(Steps.OfEffect(effectClass, method.DeclaredName, run));
         if (fault?.Kind == FaultKind.Outage)
             return TimeOut(run, step, fault);
@@ -118,6 +116,19 @@ internal sealed class StepInterceptor(FaultyCluster cluster, TestInstance instan
     {
         if (await cluster.TryMoveAsync(instance, run.Namespace, run.Entity.Key, fault).ConfigureAwait(false))
             await cluster.Cluster.WaitUntilServedAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>Whether a former owner still starts an attempt is a race, so a replay could differ. A shard that admits
+    /// no calls may also be coming back, or its move may be cancelled, so this waits to see which.</summary>
+    private async Task HaltIfLeavingAsync(EffectRun run, CancellationToken closed)
+    {
+        await cluster.Cluster.Server.WaitAsync(() => IsUndecided() ? $"the shard of {run} does not move." : null)
+            .ConfigureAwait(false);
+        if (closed.IsCancellationRequested || instance.IsDown)
+            await Task.Delay(Timeout.Infinite, CancellationToken.None).ConfigureAwait(false);
+
+        bool IsUndecided() => !closed.IsCancellationRequested && !instance.IsDown
+            && cluster.IsClosedAfterMove(instance, run.Namespace, run.Entity.Key);
     }
 
     private EntityReply TimeOut(EffectRun run, Step step, Fault fault)

@@ -233,8 +233,11 @@ internal static partial class Allowances
 
     // Code that runs again.
 
-    /// <summary>Recorder: in real time, a run ends a little after its block, for example when its response is written.</summary>
-    public static TimeSpan TimeToReturn(this History history) => TimeSpan.FromMilliseconds(history.HasVirtualTime ? 0 : 150);
+    /// <summary>Recorder: in real time, a run ends a little after its block. A request ends when its response is written, so in
+    /// the simulator, a reply can still arrive at the same instant.</summary>
+    public static bool MayPrecedeEndOfCaller(this History history, Run call) => history.HasVirtualTime
+        ? call.Job.LateBy == TimeSpan.Zero && call.Cause.Split('.')[1].EndsWith(Instruction.WordOf(Op.Request), StringComparison.Ordinal)
+        : call.Job.LateBy < TimeSpan.FromMilliseconds(150);
 
     /// <summary>E33: after an exception, other turns run, so code that decides by the state can make other calls. E32: only the
     /// order of calls is repeated, and not that of timers or of the thread pool. Either stops the run, and repeats no effect.</summary>
@@ -253,12 +256,19 @@ internal static partial class Allowances
 
     /// <summary>docs/guides/entity-calls.md, Code that runs again: a later run can get a result in time that an earlier run has
     /// not waited for. An interrupted run does not report whether that has happened.</summary>
-    private static bool MayHaveTimedOutByItself(Run run) =>
+    public static bool MayHaveTimedOutByItself(Run run) =>
         run.End is null ? run.Uses(Op.Within) : run.Observations.Any(seen => seen is { Op: Op.Within, Result: Execution.TimedOut });
 
     /// <summary>E32: a reply is made again if no change has followed it, so the identifiers that follow it can go to other instructions.</summary>
     public static bool MayReorderIdentifiers(this Evidence evidence, Run earlier, Observation id) =>
         earlier.Outline.Exists(one => one.Op.IsControl() && one.Has(Op.NewId)) && !evidence.HasActedOn(earlier, id);
+
+    /// <summary>E28: the calls to one method of an entity are numbered as they are made. So one that has changed nothing can get
+    /// another number, and other identifiers, if a timer or the thread pool orders its caller's branches.</summary>
+    public static bool MayGetAnotherNumber(this Evidence evidence, Run earlier, Observation id) =>
+        earlier is { Role: Role.Call, IsCommitted: false } && !evidence.HasActedOn(earlier, id)
+        && evidence.History.Runs.FirstOrDefault(run => run.OwnInstructions.Any(one => one.Path == earlier.Job.Path))?.Outline is { } caller
+        && caller.Exists(IsResumedFromOutside) && caller.Exists(one => one.Op.IsConcurrent());
 
     /// <summary>Recorder: a replay takes no time only in the simulator, and only if its process is not suspended.</summary>
     public static bool MayDelayReplay(this History history, Run run) => !history.HasVirtualTime || history.Happened(run.Began, run.Ended, Op.Freeze);

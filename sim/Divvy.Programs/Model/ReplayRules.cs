@@ -35,7 +35,8 @@ internal sealed partial class ReplayRules(Evidence evidence)
         var thrower = ThrowerOf(later.Error);
         if (thrower is "" || thrower != ThrowerOf(earlier.Error))
             return;
-        if (Allowances.MayHaveMadeFailureFinal(earlier) || history.MayNotHaveStoredItsEnd(earlier))
+        var failed = same.Where(run => run.Id <= earlier.Id && ThrowerOf(run.Error) == thrower);
+        if (failed.Any(Allowances.MayHaveMadeFailureFinal) || history.MayNotHaveStoredItsEnd(earlier))
             return;
         // A callee that has run again and has thrown the same is checked by itself.
         var callees = later.Observations.SelectMany(seen => evidence.Causes[seen.Path]);

@@ -13,7 +13,7 @@ internal sealed class RerunRules(Evidence evidence)
 
     public void Check()
     {
-        foreach (var run in history.Runs.Where(run => run.Role == Role.Call && run.Job.LateBy >= history.TimeToReturn()))
+        foreach (var run in history.Runs.Where(run => run.Role == Role.Call && run.Job.LateBy is not null && !history.MayPrecedeEndOfCaller(run)))
             evidence.Report("reruns", "a run has made a call after its end", run);
         foreach (var same in evidence.Reruns.Where(same => same.Count > 1))
         {
@@ -64,6 +64,9 @@ internal sealed class RerunRules(Evidence evidence)
     /// <summary>After a refund, the call that has failed must not succeed in a later run.</summary>
     private void CheckFailuresActedOn(Run run, List<Run> same)
     {
+        // The change was then a reaction to the timeout, after which the call could always take effect.
+        if (same.Exists(earlier => earlier.Id < run.Id && earlier.End is not null && Allowances.MayHaveTimedOutByItself(earlier)))
+            return;
         foreach (var seen in run.Observations.Where(seen => seen.Op.IsCall() && ReplayRules.ThrowerOf(seen.Result) is not ""))
         {
             var callee = evidence.Causes[seen.Path].FirstOrDefault(callee => callee.IsCommitted && callee.Began > run.Ended);
@@ -80,7 +83,8 @@ internal sealed class RerunRules(Evidence evidence)
                 continue;
             if (evidence.MayReplayLostCall(first))
                 return;
-            if (seen.Op == Op.NewId && seen.Result != first.Result && !evidence.MayReorderIdentifiers(earlier, first))
+            if (seen.Op == Op.NewId && seen.Result != first.Result && !evidence.MayReorderIdentifiers(earlier, first)
+                && !evidence.MayGetAnotherNumber(earlier, first))
                 evidence.Report("identifiers", "NewId differs in a later run", later, $"after #{earlier.Id}", same);
             if (seen.Op == Op.Within && seen.Result != first.Result && evidence.HasActedOn(earlier, first) && earlier.Ended <= later.Began)
             {

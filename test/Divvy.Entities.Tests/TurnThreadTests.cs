@@ -22,6 +22,8 @@ public sealed class TurnThreadTests
                 var other = run[$"{number % 8}"];
                 Task waited = awaited == "read" ? other.ItemsAsync() : awaited == "change" ? other.AppendAsync("x") : Task.Run(Thread.Yield);
                 await waited;
+                // A busy machine may never run two threads at once, so the sum alone can be right by chance.
+                SynchronizationContext.Current.ShouldBeOfType<RunThread>();
                 var before = total;
                 Thread.SpinWait(5000);
                 total = before + 1;

@@ -36,7 +36,8 @@ internal sealed partial class ReplayRules(Evidence evidence)
         if (thrower is "" || thrower != ThrowerOf(earlier.Error))
             return;
         var failed = same.Where(run => run.Id <= earlier.Id && ThrowerOf(run.Error) == thrower);
-        if (failed.Any(Allowances.MayHaveMadeFailureFinal) || history.MayNotHaveStoredItsEnd(earlier))
+        if (failed.Any(Allowances.MayHaveMadeFailureFinal) || history.MayNotHaveStoredItsEnd(earlier)
+            || history.WasTakenOverAtItsEnd(earlier, later))
             return;
         // A callee that has run again and has thrown the same is checked by itself.
         var callees = later.Observations.SelectMany(seen => evidence.Causes[seen.Path]);

@@ -38,6 +38,9 @@ internal static partial class Allowances
     /// <summary>Recorder: it estimates that an instruction stores less than this on average, besides its padding.</summary>
     private const int BytesPerInstruction = 500;
 
+    /// <summary>Recorder: on a busy machine, a turn's transaction begins within this time after its block has reported its end.</summary>
+    private static readonly TimeSpan commitDelay = TimeSpan.FromMilliseconds(500);
+
     /// <summary>EntityOptions.CallTimeout: a caller waits for this long.</summary>
     private static readonly TimeSpan callTimeout = TimeSpan.FromSeconds(30);
 
@@ -362,10 +365,12 @@ internal static partial class Allowances
     public static bool MayBeSetAside(this Work work, IEnumerable<Run> runs) =>
         work.IsRemoved && runs.Any(run => run is { Role: Role.Timer, IsCommitted: false } && run.Uses(Op.Call, Op.Keyed, Op.Peek));
 
-    /// <summary>E34: an occurrence that was due still runs after its timer was replaced.</summary>
+    /// <summary>E34: an occurrence that was due still runs after its timer was replaced. The commit decides that, which in real
+    /// time comes a little after the end of the block.</summary>
     public static bool WasDueWhenReplaced(this Work timer, Run run)
     {
-        if (timer.ReplacedBy is not { } setter || run.Id <= setter.Id || !(run.Start.DueAt <= setter.EndedByClock + timer.History.ClockError))
+        var margin = timer.History.ClockError + (timer.History.HasVirtualTime ? TimeSpan.Zero : commitDelay);
+        if (timer.ReplacedBy is not { } setter || run.Id <= setter.Id || !(run.Start.DueAt <= setter.EndedByClock + margin))
             return false;
         // One that was parked by then is an operator's retry.
         var earlier = timer.Attempts.FindAll(other => other.Cause == run.Cause && other.Id < setter.Id);

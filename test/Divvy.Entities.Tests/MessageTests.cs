@@ -119,7 +119,9 @@ public sealed class MessageTests
         var held = world.Script.Hold("1");
         await world["from"].TellAsync("to", "1", "2", "3");
 
-        (await Should.ThrowAsync<EntityException>(world["from"].TellAsync("to", "lost"))).Message.ShouldContain("MaxOutbox");
+        var rejection = await Should.ThrowAsync<EntityException>(world["from"].TellAsync("to", "lost"));
+        rejection.Message.ShouldContain("MaxOutbox");
+        rejection.Failure.ShouldBe(EntityFailure.Overloaded);
         held.SetResult();
         await world.Cluster.WaitForEntitiesAsync();
         await world["from"].TellAsync("to", "4");

@@ -64,9 +64,6 @@ internal sealed class RerunRules(Evidence evidence)
     /// <summary>After a refund, the call that has failed must not succeed in a later run.</summary>
     private void CheckFailuresActedOn(Run run, List<Run> same)
     {
-        // The change was then a reaction to the timeout, after which the call could always take effect.
-        if (same.Exists(earlier => earlier.Id < run.Id && earlier.End is not null && Allowances.MayHaveTimedOutByItself(earlier)))
-            return;
         foreach (var seen in run.Observations.Where(seen => seen.Op.IsCall() && ReplayRules.ThrowerOf(seen.Result) is not ""))
         {
             var callee = evidence.Causes[seen.Path].FirstOrDefault(callee => callee.IsCommitted && callee.Began > run.Ended);

@@ -23,6 +23,28 @@ public sealed class JournalTests
         rerun.Steps.Select(step => step.Hash.ToStringUtf8()).ShouldBe(["read before", "declined before", "paid"]);
     }
 
+    /// <summary>The first run has stopped waiting for the shipment, and has begun the refund.</summary>
+    [Theory]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    public void FailureOfAResentCall_IsKept_IfARecordedChangeFollowsIt(bool refundsFirst, bool isKept)
+    {
+        Dictionary<int, JournalPage> disk = [];
+        var first = new Journal([], PageBytes);
+        AddIntent(first, "ship");
+        first.AddReply(AddIntent(first, "refund"), new());
+        var second = new Journal(Store(disk, first), PageBytes);
+        var ship = second.Match(Identity("ship")).ShouldNotBeNull();
+        if (refundsFirst)
+            second.Match(Identity("refund"));
+        second.AddReply(ship, EntityReply.Failed(Outcome.MethodFailed, ""));
+        second.Close(ship);
+
+        var third = new Journal(Store(disk, second), PageBytes);
+
+        (third.Match(Identity("ship"))?.Reply is not null).ShouldBe(isKept);
+    }
+
     [Fact]
     public void Reply_BeyondTheLimit_IsMarkedAsLost()
     {

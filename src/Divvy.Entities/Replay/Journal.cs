@@ -152,14 +152,22 @@ internal sealed class Journal
             return;
         }
 
-        step.End(reply, reply.MayHaveEffect, lastStep, replyCount++);
+        // A change that an earlier run has begun after a timeout is now the reaction to this failure.
+        var precedesChange = UnmatchedEffects > 0 && step.Intent is not null && !reply.IsDone && !reply.MayHaveEffect;
+        step.End(reply, reply.MayHaveEffect, precedesChange ? step.Number : lastStep, replyCount++);
         var rest = reply.ToByteArray().AsMemory();
         do
         {
             var part = rest[..Math.Min(rest.Length, Pages.MaxPartBytes)];
             rest = rest[part.Length..];
-            var bytes = UnsafeByteOperations.UnsafeWrap(part);
-            Append(new() { Step = step.Number, ReplyPart = bytes, IsLast = rest.IsEmpty, IsInOrder = true });
+            Append(new()
+            {
+                Step = step.Number,
+                ReplyPart = UnsafeByteOperations.UnsafeWrap(part),
+                IsLast = rest.IsEmpty,
+                IsInOrder = true,
+                PrecedesChange = precedesChange,
+            });
         }
         while (!rest.IsEmpty);
     }
@@ -269,7 +277,8 @@ internal sealed class Journal
     {
         var reply = EntityReply.Parser.ParseFrom(bytes.GetBuffer(), 0, (int)bytes.Length);
         bytes.SetLength(0);
-        StepOf(entry).End(reply, reply.MayHaveEffect, lastStep, replyCount++, entry.IsInOrder);
+        var endedAfter = entry.PrecedesChange ? entry.Step : lastStep;
+        StepOf(entry).End(reply, reply.MayHaveEffect, endedAfter, replyCount++, entry.IsInOrder);
     }
 
     private void ForgetWhatNoEffectDependsOn()

@@ -361,9 +361,11 @@ internal static partial class Allowances
         return (work.MayHaveFailed(earlier) || work.MayBeSetAside(earlier)) && work.History.Happened(earlier[0].Began, run.Began, Op.Retry);
     }
 
-    /// <summary>E33: an occurrence that has begun a call is handled or parked when its timer is removed, before its last attempt.</summary>
+    /// <summary>E33: an occurrence that has begun a call is handled or parked when its timer is removed, before its last attempt.
+    /// One that is parked already stays there when its timer is cancelled.</summary>
     public static bool MayBeSetAside(this Work work, IEnumerable<Run> runs) =>
-        work.IsRemoved && runs.Any(run => run is { Role: Role.Timer, IsCommitted: false } && run.Uses(Op.Call, Op.Keyed, Op.Peek));
+        (work.IsRemoved || work.CancelledBy is not null)
+        && runs.Any(run => run is { Role: Role.Timer, IsCommitted: false } && run.Uses(Op.Call, Op.Keyed, Op.Peek));
 
     /// <summary>E34: an occurrence that was due still runs after its timer was replaced. The commit decides that, which in real
     /// time comes a little after the end of the block.</summary>

@@ -10,6 +10,11 @@ internal sealed class ProcessLogs(SimProcess process, RunReport report) : ILogge
 {
     private const LogLevel Least = LogLevel.Information;
 
+    private const string Disproved = "LogDisproved";
+
+    /// <summary>A process that has only lost its session reports that as soon as it reaches a server (E27).</summary>
+    private static readonly TimeSpan timeToDisprove = TimeSpan.FromSeconds(2);
+
     /// <summary>The name of the event that reports a quarantine.</summary>
     public const string Quarantined = "LogQuarantined";
 
@@ -41,7 +46,9 @@ internal sealed class ProcessLogs(SimProcess process, RunReport report) : ILogge
         if (Forbidden.Contains(eventId.Name))
             report.Violated("no failure of the code", $"{process.Name}: {formatter(state, exception)} {exception}");
         if (eventId.Name is Quarantined && !report.HasDeadlyWork)
-            JudgeQuarantine(formatter(state, exception));
+            JudgeQuarantine(formatter(state, exception), WorkOf(state));
+        if (eventId.Name is Disproved)
+            report.Kills.DisprovedAt[WorkOf(state)] = process.World.Now;
         process.World.Trace.Add(
             TraceKind.Decision, process.Name, eventId.Id, () => $"{logLevel}: {formatter(state, exception)}");
     }
@@ -50,11 +57,24 @@ internal sealed class ProcessLogs(SimProcess process, RunReport report) : ILogge
     {
     }
 
-    private void JudgeQuarantine(string message)
+    private static string WorkOf(object? state) =>
+        $"{((IEnumerable<KeyValuePair<string, object?>>)state!).First(one => one.Key is "Work").Value}";
+
+    private void JudgeQuarantine(string message, string work)
     {
         if (report.Kills.TryExcuse(message))
+        {
             report.Count("quarantines of work that two kills have hit");
-        else
-            report.Violated("innocent work", $"{process.Name}: {message}");
+            return;
+        }
+
+        var began = process.World.Now;
+        process.World.Schedule(timeToDisprove, () =>
+        {
+            if (report.Kills.DisprovedAt.GetValueOrDefault(work, TimeSpan.MinValue) >= began)
+                report.Count("quarantines that a survivor has ended");
+            else
+                report.Violated("innocent work", $"{process.Name}: {message}");
+        });
     }
 }

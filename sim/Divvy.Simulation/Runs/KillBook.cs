@@ -20,6 +20,9 @@ internal sealed class KillBook
     /// <summary>The keys whose stored work an accepted quarantine has parked.</summary>
     public HashSet<string> KeysWithParkedWork { get; } = [];
 
+    /// <summary>When a process that was taken for dead last ended the quarantine of each piece of work.</summary>
+    public Dictionary<string, TimeSpan> DisprovedAt { get; } = [];
+
     public void Watch(SimProcess process) => process.Crashed += () => NoteEnd(process, process.World.Now);
 
     public void NoteSent(SimProcess process, RunList list) =>

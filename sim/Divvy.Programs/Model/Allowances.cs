@@ -202,7 +202,10 @@ internal static partial class Allowances
         var started = evidence.Work.Values.Where(work => work.Parent?.Entity == turn.Entity && work.Parent.Id < turn.Id);
         var messages = started.Count(work => work.Op is Op.Send or Op.Stray ? MayBePending(work, since, turn.Ended) : work.Handlers.Exists(run => run.Ended >= since));
         var notes = evidence.Turns[turn.Entity].Count(other => other.IsCommitted && other.Id < turn.Id && other.Ended >= since && SendsNote(other));
-        return messages + notes >= evidence.History.Settings.Outbox;
+        // The receiver of a message that has failed sends the call of the sender's handler.
+        var failures = evidence.Work.Values.Count(work => work.Op == Op.Send && work.Entity == turn.Entity && work.Parent?.Entity != turn.Entity
+            && work.Attempts.Exists(run => run.Id < turn.Id) && work.Handlers.Exists(run => run.Ended >= since));
+        return messages + notes + failures >= evidence.History.Settings.Outbox;
 
         // The interpreter sends a turn's number to the witness if it can vanish from the state.
         static bool SendsNote(Run run) => Expiring.Has(run.Entity) || run.Has(Op.Clear) || run.Has(Op.Delete)
@@ -395,6 +398,15 @@ internal static partial class Allowances
         var pauses = timer.History.Operations.Where(one => one.Op == Op.Pause && one.Began <= run.Ended + Slack && one.Ended > run.Ended);
         var earliest = run.EndedByClock + pauses.Select(one => one.Ended - run.Ended).DefaultIfEmpty().Max();
         return timer.Op == Op.Cron && earliest + timer.History.ClockError + Slack + timer.Instruction.Duration - due > TimeSpan.FromMinutes(1);
+    }
+
+    /// <summary>docs/guides/timers.md, When a timer fires: a pause of more than a minute makes a timer with Skip miss its
+    /// occurrence, so that is no longer due, and does not hold up an expiry.</summary>
+    public static bool MayBeSkippedInAPause(this Work timer, Run observer)
+    {
+        var last = timer.Attempts.LastOrDefault() ?? timer.Parent!;
+        return timer.Op == Op.Cron && timer.History.Operations.Any(
+            one => one.Op == Op.Pause && one.Ended <= observer.Ended && one.Ended - last.Ended > TimeSpan.FromMinutes(1));
     }
 
     /// <summary>E22: the runs of one cause can have been parked, and then dropped, cancelled or deleted with their entity.</summary>

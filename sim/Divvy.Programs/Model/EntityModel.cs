@@ -196,7 +196,7 @@ internal sealed class EntityModel(Evidence evidence, string key)
         if (observer.Start.Now + (observer.Ended - observer.Began) < earliest)
             return ("an entity has expired early", $"has found it deleted after {use}");
         var waiting = current.Timers.All.Where(timer => timer.Op.IsRecurring() || timer.Attempts.Count == 0);
-        var due = waiting.FirstOrDefault(timer => TimersModel.NextDueOf(timer) < earliest);
+        var due = waiting.FirstOrDefault(timer => TimersModel.NextDueOf(timer) < earliest && !timer.MayBeSkippedInAPause(observer));
         return due is null ? null : ("a timer that was due is removed", $"lacks {due}");
     }
 

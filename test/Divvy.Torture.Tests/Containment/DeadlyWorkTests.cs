@@ -144,6 +144,9 @@ public sealed class DeadlyWorkTests(ITestOutputHelper output)
         var key = $"deadly-{kind}";
         var listedKey = kind switch { "activation" => "7", "record" => "log/0", _ => key };
         await cluster.WaitUntilWholeAsync();
+        // Filling the memory takes seconds. A move meanwhile would start the same work in a second process.
+        if (bug is "memory")
+            await cluster.HoldMovesAsync();
         var before = cluster.Crashes;
 
         cluster.SetBug(key, bug);
@@ -151,6 +154,8 @@ public sealed class DeadlyWorkTests(ITestOutputHelper output)
 
         await Eventually.Until(
             async () => (await cluster.ReadAsync("quarantine"))?.AsArray().Count > 0, () => $"the quarantine after {cluster.Crashes - before} crashes. {cluster.Tails}");
+        if (bug is "memory")
+            await cluster.AllowMovesAsync();
         await ServeAllAsync(cluster, other => kind is not "activation" || !HashRange.Equal(7, 20).Contains(KeyHash.Of(other)));
         await Eventually.HoldsAsync(async () => (await cluster.RunAsync("safe")).ShouldContain($"'{listedKey}' has crashed instances"));
         (await cluster.ReadAsync("quarantine"))!.AsArray().Select(one => (string?)one!["key"]).ShouldBe([listedKey]);

@@ -107,6 +107,16 @@ internal sealed class SupervisedCluster : IAsyncDisposable
             && (await Task.WhenAll(ports[..3].Select(port => SendAsync(HttpMethod.Post, $"http://127.0.0.1:{port}/start/call/a")))).All(IsSuccess),
         () => $"three owners with equal shares. {Tails}");
 
+    /// <summary>Stops all rebalancing until <see cref="AllowMovesAsync"/>. A shard whose owner dies still gets another.</summary>
+    public async Task HoldMovesAsync()
+    {
+        await RequireApprovalAsync("on");
+        await Eventually.Until(
+            async () => await ReadAsync("shards") is JsonArray shards && shards.All(shard => (string?)shard!["phase"] == "stable"), "the last move");
+    }
+
+    public Task AllowMovesAsync() => RequireApprovalAsync("off");
+
     public static bool IsSuccess(string response) => response.StartsWith("200", StringComparison.Ordinal);
 
     public async ValueTask DisposeAsync()
@@ -146,6 +156,12 @@ internal sealed class SupervisedCluster : IAsyncDisposable
             return 0;
         }
     }
+
+    private Task RequireApprovalAsync(string setting) => Eventually.HoldsAsync(async () =>
+    {
+        var output = await RunAsync("approve", "--require", setting, "-n", "deadly", "--output", "json");
+        output.ShouldMatch(setting is "on" ? "\"required\": ?true" : "\"required\": ?false");
+    });
 
     private ChildProcess Launch(string program, string[] arguments, string? heapLimit = null)
     {

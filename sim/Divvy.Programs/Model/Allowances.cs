@@ -404,10 +404,16 @@ internal static partial class Allowances
     /// occurrence, so that is no longer due, and does not hold up an expiry.</summary>
     public static bool MayBeSkippedInAPause(this Work timer, Run observer)
     {
-        var last = timer.Attempts.LastOrDefault() ?? timer.Parent!;
-        return timer.Op == Op.Cron && timer.History.Operations.Any(
-            one => one.Op == Op.Pause && one.Ended <= observer.Ended && one.Ended - last.Ended > TimeSpan.FromMinutes(1));
+        var last = timer.Attempts.Concat(timer.RenewedBy).MaxBy(run => run.Id) ?? timer.Parent!;
+        var latestDue = last.Ended + timer.Instruction.Duration + TimeSpan.FromSeconds(1);
+        var pauses = timer.History.Operations.Where(one => one.Op == Op.Pause && one.Ended <= observer.Ended && MayNotHaveRunBy(one.Began));
+        return timer.Op == Op.Cron && pauses.Any(one => one.Ended - last.Ended > TimeSpan.FromMinutes(1));
+
+        bool MayNotHaveRunBy(TimeSpan time) => time <= latestDue + Slack || timer.History.IsFaulty(latestDue, time);
     }
+
+    /// <summary>E32: the run of a former owner can begin first, and yet make its call after a later run has ended.</summary>
+    public static bool MaySucceedAfter(this Evidence evidence, Observation call, Run later) => evidence.Find(call.Result)?.Began > later.Ended;
 
     /// <summary>E22: the runs of one cause can have been parked, and then dropped, cancelled or deleted with their entity.</summary>
     public static bool MayBeRemoved(this Evidence evidence, Work work, List<Run> runs)

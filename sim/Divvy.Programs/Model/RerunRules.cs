@@ -97,9 +97,7 @@ internal sealed class RerunRules(Evidence evidence)
                 return;
             }
 
-            // The run of a former owner can begin first, and yet make its call after the later run has ended.
-            var succeedsAfterwards = evidence.Find(first.Result)?.Began > later.Ended;
-            if (seen.Op.IsCall() && seen.Failure is not null && !succeedsAfterwards && !history.MayLackRecordedReply(earlier, later, seen))
+            if (seen.Op.IsCall() && seen.Failure is not null && !evidence.MaySucceedAfter(first, later) && !history.MayLackRecordedReply(earlier, later, seen))
                 evidence.Report("reruns", "a call that has succeeded fails in a later run", later, $"in {seen.Path}: {seen.Result}", same);
         }
     }

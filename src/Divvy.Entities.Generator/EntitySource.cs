@@ -160,6 +160,8 @@ internal static class EntitySource
 
         if (!entity.IsEffect && EntityClass.IsReadOnly(method) && uses.IsPure(method))
             facts.Add("IsPure = true");
+        if (!entity.IsEffect && !EntityClass.IsReadOnly(method) && uses.AlwaysAssigns(method))
+            facts.Add("AssignsState = true");
         if (!entity.IsEffect && EntityClass.HasAuthorization(method))
         {
             var types = method.Parameters.Select(

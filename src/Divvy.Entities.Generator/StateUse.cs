@@ -23,6 +23,27 @@ internal sealed class StateUse(SemanticModel model, CancellationToken cancellati
             || operations.All(HarmlessCode.IsHarmless);
     }
 
+    /// <summary>Whether a method cannot return without having assigned to the state or to a member of it.</summary>
+    public bool AlwaysAssigns(IMethodSymbol method)
+    {
+        if (BodyOf(method) is not IMethodBodyOperation body || (body.BlockBody ?? body.ExpressionBody) is not { } block)
+            return false;
+        foreach (var statement in block.Operations)
+        {
+            var expression = (statement as IReturnOperation)?.ReturnedValue
+                ?? (statement as IExpressionStatementOperation)?.Operation;
+            if (expression is ISimpleAssignmentOperation or IDeconstructionAssignmentOperation && Assigns(expression))
+                return true;
+            if (statement.DescendantsAndSelf().Any(one => one is IReturnOperation or IBranchOperation))
+                return false;
+        }
+
+        return false;
+
+        static bool Assigns(IOperation assignment) => ((IAssignmentOperation)assignment).Target is var target
+            && (IsInState(target) || (target is ITupleOperation tuple && tuple.Elements.Any(IsInState)));
+    }
+
     /// <summary>Where a method calls <c>FlushAsync</c> after code that changes something; null: nowhere.</summary>
     public Location? FindFlushAfterChange(IMethodSymbol method)
     {

@@ -11,7 +11,7 @@ internal sealed partial class Invocation
     public ByteString ToReceiptHash()
     {
         // Stored receipts have hashed only these two fields.
-        var hasMore = DefaultArguments != 0 || Context is not null;
+        var hasMore = DefaultArguments != 0 || Context is not null || LacksMarks;
         var hashed = hasMore ? new() { Method = Method, Arguments = { Arguments } } : this;
         return ByteString.CopyFrom(ValueNames.Digest(hashed.ToByteArray()));
     }

@@ -8,8 +8,10 @@ internal static class ShapeFiles
     /// <param name="directory">The directory of the files.</param>
     /// <param name="builds">What each namespace stores.</param>
     /// <param name="isRolling">The version of the files still runs when this one starts.</param>
+    /// <param name="checkDefault">As <see cref="ShapeApplicant.CheckDefault"/>.</param>
     /// <exception cref="InvalidOperationException">The check has failed.</exception>
-    public static void Verify(string directory, Dictionary<string, ShapeSet> builds, bool isRolling)
+    public static void Verify(
+        string directory, Dictionary<string, ShapeSet> builds, bool isRolling, DefaultCheck? checkDefault = null)
     {
         var files = builds.ToDictionary(one => Path.Combine(directory, one.Key + ShapeFile.Suffix), one => one.Value);
         var existing = Directory.GetFiles(directory, $"*{ShapeFile.Suffix}").Order(StringComparer.Ordinal).ToList();
@@ -22,10 +24,12 @@ internal static class ShapeFiles
         if (files.Count == 0)
             throw new InvalidOperationException("The application hosts no entities and has no ShardStore.");
         var snapshots = existing.ToDictionary(path => path, Read);
-        var problems = existing.SelectMany(path => Describe(path, snapshots[path].FindChanges(files[path], isRolling)));
+        var problems = existing.SelectMany(
+            path => Describe(path, snapshots[path].FindChanges(files[path], isRolling, checkDefault)));
         if (problems.ToList() is [_, ..] lines)
             throw new InvalidOperationException(string.Join(Environment.NewLine, lines));
-        foreach (var path in existing.Where(path => !snapshots[path].Current.Equals(files[path])))
+        var changed = existing.Where(path => !snapshots[path].HasRules || !snapshots[path].Current.Equals(files[path]));
+        foreach (var path in changed)
             Write(path, snapshots[path].With(files[path]));
         var missing = files.Keys.Except(existing).ToList();
         foreach (var path in missing)

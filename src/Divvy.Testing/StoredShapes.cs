@@ -36,14 +36,18 @@ public static class StoredShapes
         await using (cluster.ConfigureAwait(false))
         {
             var instance = cluster.Instances[0];
-            Dictionary<string, ShapeSet> builds = [];
+            Dictionary<string, ShapeApplicant> builds = [];
             foreach (var space in instance.Hosts.Select(host => host.Namespace))
             {
                 if (instance.Services.GetKeyedService<OpenShards>(space) is { } store)
-                    builds[space] = store.Shapes.Build;
+                    builds[space] = store.Shapes.ApplicantOf(session: 0, "");
             }
             directory ??= instance.Services.GetRequiredService<IHostEnvironment>().ContentRootPath;
-            ShapeFiles.Verify(directory, builds, rollingDeployment);
+            ShapeFiles.Verify(
+                directory,
+                builds.ToDictionary(one => one.Key, one => one.Value.Build),
+                rollingDeployment,
+                (type, member) => builds.Values.Max(build => build.CheckDefault!(type, member)));
         }
 
         // The factory has found the project. The application can still choose another content root.

@@ -7,7 +7,7 @@ using Divvy.Programs.Recording;
 namespace Divvy.Programs.Model;
 
 /// <summary>Every case in which the model accepts an outcome that one of its rules would otherwise report.</summary>
-/// <remarks>Each allowance can hide a fault, so each begins with the rule or limit that justifies it. The rules E1 to E34
+/// <remarks>Each allowance can hide a fault, so each begins with the rule or limit that justifies it. The rules E1 to E36
 /// are in docs/design/entities.md, and D1 to D8 in docs/design/database.md. "Recorder" marks a limit of what the model can
 /// observe, or a tolerance that is the tester's own choice. After you widen an allowance, run the mutants.</remarks>
 internal static partial class Allowances

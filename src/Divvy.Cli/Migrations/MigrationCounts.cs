@@ -10,6 +10,7 @@ namespace Divvy.Cli.Migrations;
 internal sealed class MigrationCounts
 {
     private readonly ShapeIndex shapes;
+    private readonly StoredForms forms;
     private readonly Dictionary<string, Place> places;
     private readonly List<Place> collections;
 
@@ -19,9 +20,10 @@ internal sealed class MigrationCounts
     private readonly HashSet<(string Place, string Tree)> roots = [];
     private long bundledMessages;
 
-    public MigrationCounts(ShapeIndex shapes)
+    public MigrationCounts(ShapeIndex shapes, StoredForms forms)
     {
         this.shapes = shapes;
+        this.forms = forms;
         places = shapes.Places.Where(place => MigrationsOf(place.Value).Any()).ToDictionary();
         collections = [.. places.Values.Where(place => place.Kind == PlaceKind.Items)];
     }
@@ -110,7 +112,7 @@ internal sealed class MigrationCounts
             TallyOf(place).Uninspected++;
             return;
         }
-        var needs = new MigrationNeeds(shapes);
+        var needs = new MigrationNeeds(shapes, call.Message.Invocation.LacksMarks ? StoredForms.None : forms);
         foreach (var (argument, parameter) in call.Message.Invocation.Arguments.Zip(shapes[place.Type].Members))
         {
             // The failure that a handler gets has no shape, and need not be JSON.
@@ -124,7 +126,7 @@ internal sealed class MigrationCounts
     {
         if (place is null)
             return;
-        var needs = new MigrationNeeds(shapes);
+        var needs = new MigrationNeeds(shapes, forms);
         needs.Add(json, place.Type);
         TallyOf(place, tree).Add(needs);
     }

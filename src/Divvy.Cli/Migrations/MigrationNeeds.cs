@@ -5,7 +5,7 @@ namespace Divvy.Cli.Migrations;
 
 /// <summary>Collects the migrations that would run if an instance read some JSON. It makes the same choices as
 /// <c>JsonTranslator</c>, without the application's code. Pure.</summary>
-internal sealed class MigrationNeeds(ShapeIndex shapes)
+internal sealed class MigrationNeeds(ShapeIndex shapes, StoredForms forms)
 {
     private static readonly JsonDocumentOptions anyDepth = new() { MaxDepth = 1000 };
 
@@ -19,7 +19,7 @@ internal sealed class MigrationNeeds(ShapeIndex shapes)
         try
         {
             using var document = JsonDocument.Parse(json, anyDepth);
-            Add(document.RootElement, shapes[type]);
+            Add(new StoredJson(document.RootElement, Marks.Of(json.Span), default), shapes[type]);
         }
         catch (Exception invalid) when (invalid is JsonException or InvalidOperationException)
         {
@@ -28,34 +28,40 @@ internal sealed class MigrationNeeds(ShapeIndex shapes)
         }
     }
 
-    private void Add(JsonElement json, TypeShape type)
+    private void Add(StoredJson part, TypeShape type)
     {
-        var source = ShapeFit.Choose(json, type, shapes);
+        var formers = shapes.FormersOf(type);
+        var takesNull = type.IsNeverNull || formers.Exists(former => former.IsNullable);
+        var isConverted = formers.Count > 0 && (part.Json.ValueKind != JsonValueKind.Null || takesNull);
+        var sources = isConverted ? forms.SourcesOf(type, part.Position, part.Mark, formers) : [];
+        // A value that fits several types may need the migration.
+        var source = ShapeFit.Narrow(part.Json, sources, shapes).LastOrDefault() ?? type;
         if (source.Name != type.Name)
         {
             var chain = RecordedMigration.Into([type, .. shapes.FormersOf(type)]);
             Found.UnionWith(chain.Where(step => IsOrFollows(shapes[step.From], source)));
         }
-        AddParts(json, source);
+        AddParts(part, source);
     }
 
     private bool IsOrFollows(TypeShape type, TypeShape source) =>
         shapes.FormersOf(type).Append(type).Any(former => former.Name == source.Name);
 
-    private void AddParts(JsonElement json, TypeShape type)
+    private void AddParts(StoredJson part, TypeShape type)
     {
+        var json = part.Json;
         switch (type.Kind, json.ValueKind)
         {
-            case (TypeKind.Nullable, not JsonValueKind.Null):
-                Add(json, shapes[type.Element]);
+            case (_, not JsonValueKind.Null) when type.IsNullable:
+                Add(part, shapes[type.Element]);
                 break;
             case (TypeKind.List, JsonValueKind.Array):
                 foreach (var element in json.EnumerateArray())
-                    Add(element, shapes[type.Element]);
+                    Add(part.Element(element), shapes[type.Element]);
                 break;
             case (TypeKind.Dictionary, JsonValueKind.Object):
                 foreach (var entry in json.EnumerateObject())
-                    Add(entry.Value, shapes[type.Element]);
+                    Add(part.Element(entry.Value), shapes[type.Element]);
                 break;
             case (TypeKind.Object, JsonValueKind.Object):
                 AddMembers(json, type);
@@ -68,15 +74,13 @@ internal sealed class MigrationNeeds(ShapeIndex shapes)
         var derived = type.DerivedNameOf(json) is { } name ? type.FindDerived(name) : null;
         if (derived is not null && derived.Type != type.Name)
         {
-            // A migration of the derived type does not see the discriminator.
-            var members = json.EnumerateObject().Where(part => !part.NameEquals(type.Discriminator));
-            Add(JsonElement.Parse($"{{{string.Join(',', members)}}}", anyDepth), shapes[derived.Type]);
+            Add(StoredJson.Derived(json, type, derived), shapes[derived.Type]);
             return;
         }
         foreach (var part in json.EnumerateObject())
         {
             if (type.Find(part.Name) is { } member)
-                Add(part.Value, shapes[member.Type]);
+                Add(StoredJson.Member(json, part.Value, new(type.Name, member.Name)), shapes[member.Type]);
         }
     }
 }

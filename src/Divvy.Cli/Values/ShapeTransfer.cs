@@ -55,6 +55,12 @@ internal sealed class ShapeTransfer(AdminCall call, TransferRun run)
 
     private CommandException Unexplained(TypeShape type)
     {
+        if (type.Mark != 0)
+        {
+            return Rejected(
+                $"the file has no record of shapes, so it is unclear which of its values of {type.Text} need the"
+                    + " migration. If the file is an earlier export of this namespace, add --as-stored");
+        }
         var member = type.Members.First(one => one.HasStoredNumber);
         return Rejected(
             $"the file has no record of shapes, so the numbers of its enums are ambiguous: {call.Namespace} stores"

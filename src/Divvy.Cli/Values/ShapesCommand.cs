@@ -32,14 +32,17 @@ internal static class ShapesCommand
             "Count the stored values that still need each migration of the deployed build. Reads all values.",
             [],
             CountMigrationsAsync);
-        return new("shapes", "Check changes of stored types before a deployment.") { check, migrations };
+        return new("shapes", "Check changes of stored types before a deployment, and finish migrations.")
+        {
+            check, migrations, RewriteCommand.Create(verb),
+        };
     }
 
     private static async Task CountMigrationsAsync(AdminCall call, CancellationToken cancel)
     {
         var view = await GetShapesAsync(call, cancel);
-        var shapes = MigratingBuild.Find(ShapeTransfer.Unpack(view.Record), view.Sessions);
-        var counts = new MigrationCounts(shapes);
+        var (shapes, forms) = MigratingBuild.Find(ShapeTransfer.Unpack(view.Record), view.Sessions);
+        var counts = new MigrationCounts(shapes, forms);
         if (counts.Places.Count > 0)
             await ReadValuesAsync(call, counts.Add, cancel);
         var report = MigrationReport.Of(call.Namespace, shapes, counts);

@@ -70,6 +70,10 @@ internal sealed class ValueClient(AdminCall call)
     public Task<ShapesImported> ImportShapesAsync(ShapesImport import, CancellationToken cancel) =>
         SendAsync(call.Client.PostAsync<ShapesImported>(PathOf("/shapes"), import, cancel), "records of shapes");
 
+    public Task<ShapesRewritten> RewriteAsync(ShapesRewrite order, string? from, CancellationToken cancel) => SendAsync(
+        call.Client.PostAsync<ShapesRewritten>(PathOf("/rewrite", ("from", from)), order, cancel),
+        "'divvy shapes rewrite'");
+
     public static bool IsOfOlderServer(CommandException failure) => failure.Code == ExitCode.NotFound
         && failure.Message.EndsWith("is not part of the API: see /openapi/v1.json", StringComparison.Ordinal);
 

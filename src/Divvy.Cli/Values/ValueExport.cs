@@ -117,7 +117,7 @@ internal sealed class ValueExport(AdminCall call, TransferRun run, bool isConsis
     }
 
     /// <summary>Hashes are uniform, and a cursor begins with one.</summary>
-    private static double? ShareBefore(string cursor) => cursor.Length >= HashDigits && ulong.TryParse(
+    public static double? ShareBefore(string cursor) => cursor.Length >= HashDigits && ulong.TryParse(
         cursor.AsSpan(0, HashDigits), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var hash)
         ? hash / (double)ulong.MaxValue
         : null;

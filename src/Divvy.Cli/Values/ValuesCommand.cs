@@ -1,9 +1,11 @@
 using System.CommandLine;
 using Divvy.Cli.Admin;
 using Divvy.Cli.Files;
+using Divvy.Cli.Migrations;
 using Divvy.Commands.Output;
 using Divvy.Commands.Parsing;
 using Divvy.Coordination.Admin;
+using Divvy.StorageFormats.Shapes;
 
 namespace Divvy.Cli.Values;
 
@@ -76,11 +78,30 @@ internal static class ValuesCommand
                     throw new CommandException(ExitCode.Usage, "--expires-in must be positive");
                 var bytes = ValueInput.Read(
                     parsed.GetValue(text), parsed.GetValue(file), parsed.GetValue(raw), call.Console);
+                if (!parsed.GetValue(raw))
+                    await RejectIfMarkedAsync(call, parsed.GetValue(name) ?? "", cancel);
                 var expiresMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() + (long?)lifetime?.TotalMilliseconds;
                 var changed = await new ValueClient(call).SetAsync(
                     parsed.GetRequiredValue(key), parsed.GetValue(name) ?? "", new(bytes, expiresMs ?? 0), cancel);
                 call.Say(changed, $"Stored {bytes.Length} byte{(bytes.Length == 1 ? "" : "s")}.");
             });
+    }
+
+    /// <summary>JSON that is typed has no marks, so it would be read as a former form.</summary>
+    private static async Task RejectIfMarkedAsync(AdminCall call, string name, CancellationToken cancel)
+    {
+        if (await new ValueClient(call).GetShapesAsync(cancel) is not { } view)
+            return;
+        var shapes = MigratingBuild.Find(ShapeTransfer.Unpack(view.Record), view.Sessions).Shapes;
+        var places = shapes.Places.GetValueOrDefault(Place.IdOf(PlaceKind.State, name, "")) is { } state
+            ? [state]
+            : shapes.Places.Values.Where(place => place.Kind == PlaceKind.Value);
+        if (shapes.Reach(places.Select(place => place.Type)).FirstOrDefault(type => type.Mark != 0) is not { } marked)
+            return;
+        throw new CommandException(
+            ExitCode.Failed,
+            $"the value can hold a {marked.Text}, whose form is marked by the white space after it. Save the value"
+                + " with 'divvy values get --file', edit that file, and store it with --raw --file");
     }
 
     private static Command Delete(AdminVerb verb)

@@ -3,6 +3,7 @@ using System.Collections.Concurrent;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Divvy.Client.Calls.Json;
+using Divvy.Client.Framing;
 
 namespace Divvy.Client.Calls;
 
@@ -15,10 +16,11 @@ public sealed class JsonCallSerializer : IShardCallSerializer
     private static Utf8JsonWriter? free;
 
     private readonly JsonSerializerOptions options;
-    private readonly ConcurrentDictionary<Type, JsonTypeInfo> writers = [];
+    private readonly ConcurrentDictionary<Type, (JsonTypeInfo Info, bool NeedsCheck)> writers = [];
 
-    /// <param name="options">Converters, naming and generated contexts. Default: the web defaults. Options with a
-    /// reference handler or customized contracts are used as in <see cref="Unchecked"/>.</param>
+    /// <param name="options">Converters, naming and generated contexts. Default: the web defaults. Options that
+    /// preserve references or customize contracts are used as in <see cref="Unchecked"/>. Those that ignore cycles
+    /// store all of an object's state, but are not checked either.</param>
     public JsonCallSerializer(JsonSerializerOptions? options = null)
         : this(options is null ? StateResolver.Default : StateResolver.Extend(options), isExtended: true)
     {
@@ -29,6 +31,10 @@ public sealed class JsonCallSerializer : IShardCallSerializer
 
     /// <summary>Null: it is unchecked, so its contracts do not show all that it writes.</summary>
     internal JsonSerializerOptions? CheckedOptions => IsChecked ? options : null;
+
+    internal JsonSerializerOptions Options => options;
+
+    internal ValueComparer Comparer => field ??= new(options);
 
     private bool IsChecked { get; }
 
@@ -41,27 +47,18 @@ public sealed class JsonCallSerializer : IShardCallSerializer
     public void Write<T>(IBufferWriter<byte> output, T value)
     {
         // The reader names the type again, so a root that is declared as object loses nothing.
-        var info = WriterOf(typeof(T) == typeof(object) && value is not null ? value.GetType() : typeof(T));
-        var writer = free;
-        free = null;
-        if (writer is null)
-            writer = new Utf8JsonWriter(output, new JsonWriterOptions { SkipValidation = true });
-        else
-            writer.Reset(output);
-        try
+        var type = typeof(T) == typeof(object) && value is not null ? value.GetType() : typeof(T);
+        var (info, needsCheck) = WriterOf(type);
+        if (!needsCheck)
         {
-            if (info is JsonTypeInfo<T> typed)
-                JsonSerializer.Serialize(writer, value, typed);
-            else
-                JsonSerializer.Serialize(writer, value, info);
-        }
-        catch (Exception failure) when (IsChecked && failure is not OutOfMemoryException)
-        {
-            throw WriteFailure.Explain(value, info, failure);
+            Serialize(output, value, info);
+            return;
         }
 
-        writer.Flush();
-        free = writer;
+        using var json = Scratch.Rent();
+        Serialize(json, value, info);
+        ReadBack(json.Written, value, type);
+        output.Write(json.Written);
     }
 
     public T Read<T>(ReadOnlySpan<byte> input) =>
@@ -70,7 +67,16 @@ public sealed class JsonCallSerializer : IShardCallSerializer
     internal object? Read(ReadOnlySpan<byte> input, Type type) =>
         JsonSerializer.Deserialize(input, options.GetTypeInfo(type));
 
-    internal byte[] ToJson(object? value, Type type) => JsonSerializer.SerializeToUtf8Bytes(value, WriterOf(type));
+    /// <inheritdoc cref="Write"/>
+    internal byte[] ToJson(object? value, Type type)
+    {
+        var (info, needsCheck) = WriterOf(type);
+        using var json = Scratch.Rent();
+        Serialize(json, value, info);
+        if (needsCheck)
+            ReadBack(json.Written, value, type);
+        return json.Written.ToArray();
+    }
 
     /// <inheritdoc cref="SchemaCheck.FindMismatch"/>
     internal string? FindMismatch(
@@ -132,10 +138,60 @@ public sealed class JsonCallSerializer : IShardCallSerializer
         }
     }
 
-    private JsonTypeInfo WriterOf(Type type) => writers.GetOrAdd(
+    private static bool NeedsCheck(Type type, JsonSerializerOptions options) =>
+        !CollectionContract.IsReadAsList(type) && !RoundTripProof.Covers(type, options);
+
+    private void Serialize<T>(IBufferWriter<byte> output, T value, JsonTypeInfo info)
+    {
+        var writer = free;
+        free = null;
+        if (writer is null)
+            writer = new Utf8JsonWriter(output, new JsonWriterOptions { SkipValidation = true });
+        else
+            writer.Reset(output);
+        try
+        {
+            if (info is JsonTypeInfo<T> typed)
+                JsonSerializer.Serialize(writer, value, typed);
+            else
+                JsonSerializer.Serialize(writer, value, info);
+        }
+        catch (Exception failure) when (IsChecked && failure is not OutOfMemoryException)
+        {
+            throw WriteFailure.Explain(value, info, failure);
+        }
+
+        writer.Flush();
+        free = writer;
+    }
+
+    private void ReadBack(ReadOnlySpan<byte> json, object? value, Type type)
+    {
+        string? member;
+        try
+        {
+            member = Comparer.FindDifference(value, Read(json, type));
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            var name = TypeNames.Of(type);
+            throw new NotSupportedException(
+                $"Cannot serialize {name}. {name} cannot be read back: {failure.SafeMessage()}", failure);
+        }
+
+        if (member is null)
+            return;
+        var cause = member is "" ? "" : $" because of {member}";
+        throw new NotSupportedException(
+            $"Cannot serialize {TypeNames.Of(type)}{cause}. It would be read with"
+            + " another value: a converter, constructor, setter or callback changes it, or an attribute leaves it out."
+            + " Let these keep what they get, or set only values that they keep. [JsonIgnore] excludes a member.");
+    }
+
+    private (JsonTypeInfo Info, bool NeedsCheck) WriterOf(Type type) => writers.GetOrAdd(
         type,
-        static (type, options) => options.TypeInfoResolver is StateResolver resolver
-            ? resolver.FindWriter(options.GetTypeInfo(type))
-            : options.GetTypeInfo(type),
-        options);
+        static (type, self) => self.IsChecked && self.options.TypeInfoResolver is StateResolver resolver
+            ? (resolver.FindWriter(self.options.GetTypeInfo(type)), NeedsCheck(type, self.options))
+            : (self.options.GetTypeInfo(type), false),
+        this);
 }

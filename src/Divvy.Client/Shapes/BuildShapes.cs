@@ -1,4 +1,3 @@
-using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Divvy.Client.Calls;
@@ -27,6 +26,7 @@ internal sealed class BuildShapes
         var types = Set.Places.GroupBy(place => CatalogOf(place.Kind), place => place.Type)
             .SelectMany(roots => roots.Key.Shapes.Reach(roots));
         Set.Types_.AddRange(types.OrderBy(type => type.Name, StringComparer.Ordinal));
+        Set.WritesMarks = Set.Types_.Any(type => type.Formers.Count > 0);
     }
 
     public ShapeSet Set { get; } = new();
@@ -35,36 +35,48 @@ internal sealed class BuildShapes
 
     public TypeCatalog Calls { get; }
 
+    /// <summary>A place with its .NET types; null: the build lacks it.</summary>
+    public StoredPlace? Find(PlaceKind kind, string owner, string name) =>
+        declarations.GetValueOrDefault(Place.IdOf(kind, owner, name));
+
     /// <summary>Whether the build has a place with the same .NET types.</summary>
     public bool Declares(StoredPlace place) =>
         declarations.TryGetValue(place.Id, out var own) && own.Type == place.Type
         && (own.Members ?? []).Select(one => one.Type).SequenceEqual((place.Members ?? []).Select(one => one.Type));
 
-    /// <summary>The JSON of a member in an object that was created with default arguments. Null: no such object can be
-    /// created.</summary>
+    /// <summary>The JSON that a member has unless it is set. Null: that is not known.</summary>
     public string? FindDefault(TypeShape shape, MemberShape member)
     {
-        var catalog = Calls.TypeOf(shape) is null ? Values : Calls;
-        if (catalog.TypeOf(shape) is not { } type)
+        if (FindMember(shape, member.Name) is not var (catalog, owner, property))
             return null;
         try
         {
-            var contract = catalog.Options!.GetTypeInfo(type);
-            var json = JsonSerializer.SerializeToElement(contract.CreateObject?.Invoke() ?? Create(contract), contract);
+            var json = JsonSerializer.SerializeToElement(InitialValues.Create(owner), owner);
             return json.TryGetProperty(member.Name, out var value) ? value.GetRawText() : null;
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            // An older version then accepts the member only if it is empty.
-            return null;
+            // Without a default, an older version accepts the member only if it is empty.
+            var isKnown = catalog.Shapes[member.Type].IsNumbered && property.AssociatedParameter is null;
+            return isKnown && InitialValues.TryGet(property, owner, out var value) ? $"{value:D}" : null;
         }
     }
 
-    private static object Create(JsonTypeInfo contract)
+    /// <inheritdoc cref="DefaultCheck"/>
+    public DifferenceKind? CheckDefault(TypeShape type, string member)
     {
-        var constructor = (ConstructorInfo)contract.ConstructorAttributeProvider!;
-        var defaults = constructor.GetParameters().Select(one => one.HasDefaultValue ? one.DefaultValue : null);
-        return constructor.Invoke([.. defaults]);
+        if (FindMember(type, member) is not var (catalog, owner, property))
+            return null;
+        if (InitialValues.Varies(property, owner, ((JsonCallSerializer)catalog.Serializer).Comparer))
+            return DifferenceKind.VaryingDefault;
+        return InitialValues.IsLost(property, owner) ? DifferenceKind.LostDefault : null;
+    }
+
+    private (TypeCatalog Catalog, JsonTypeInfo Owner, JsonPropertyInfo Member)? FindMember(TypeShape shape, string name)
+    {
+        var catalog = Calls.TypeOf(shape) is null ? Values : Calls;
+        var owner = catalog.TypeOf(shape) is { } type ? catalog.Options?.GetTypeInfo(type) : null;
+        return owner?.Properties.FirstOrDefault(one => one.Name == name) is { } found ? (catalog, owner, found) : null;
     }
 
     private TypeCatalog CatalogOf(PlaceKind kind) =>

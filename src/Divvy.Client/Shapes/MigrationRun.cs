@@ -34,33 +34,31 @@ internal sealed class MigrationRun(TypeCatalog catalog)
     {
         var migration = catalog.Migrations.First(one => one.Revert is not null && one.To == catalog.TypeOf(type));
         var value = Serializer.Read(JsonMarshal.GetRawUtf8Value(json), migration.To);
-        var meant = MemberMerge.Parse(Serializer.ToJson(value, migration.To));
         var old = Serializer.ToJson(migration.Revert!(value), migration.From);
-        var again = Serializer.ToJson(migration.Convert(Serializer.Read(old, migration.From)), migration.To);
-        if (FindLoss(meant, MemberMerge.Parse(again), migration.To) is not { } path)
+        if (old.AsSpan().SequenceEqual("null"u8) && !migration.To.IsValueType && !ConvertsNull(type))
+            throw CannotRevert(type, "would be null, and a null is not converted");
+        var again = migration.Convert(Serializer.Read(old, migration.From));
+        if (Serializer.Comparer.FindDifference(value, again) is not { } member)
             return MemberMerge.Parse(old);
-        throw new NotSupportedException(
-            $"{type.Text} is still stored as {Shapes[type.WrittenAs].Text}, which would change {type.Text}{path}. When"
-            + " all instances have this migration, remove its second function, so that the new type is stored.");
+        throw CannotRevert(type, $"would change {(member is "" ? type.Text : member)}");
     }
 
-    /// <summary>The path of the first part that differs and is not computed; null: there is none.</summary>
-    private string? FindLoss(JsonElement meant, JsonElement read, Type? type)
+    /// <summary>Whether a migration from a nullable struct makes an object of a null.</summary>
+    public bool ConvertsNull(TypeShape type)
     {
-        if (JsonElement.DeepEquals(meant, read))
-            return null;
-        if (meant.ValueKind != read.ValueKind || JsonShape.Of(meant, type, catalog.Options!) is not { } shape)
-            return "";
-        var before = JsonShape.PartsOf(meant).ToDictionary();
-        var after = JsonShape.PartsOf(read).ToDictionary();
-        foreach (var name in before.Keys.Union(after.Keys))
+        try
         {
-            if (shape.Members?.Find(name) is { } property && !ObjectContract.IsRead(property))
-                continue;
-            var hasBoth = before.ContainsKey(name) && after.ContainsKey(name);
-            if ((hasBoth ? FindLoss(before[name], after[name], shape.TypeOf(name)) : "") is { } inner)
-                return $".{name}{inner}";
+            return catalog.Migrations.Any(one => one.To == catalog.TypeOf(type)
+                && Nullable.GetUnderlyingType(one.From) is not null && one.Convert(null) is not null);
         }
-        return null;
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            // It expects a value.
+            return false;
+        }
     }
+
+    public NotSupportedException CannotRevert(TypeShape type, string cause) => new(
+        $"{type.Text} is still stored as {Shapes[type.WrittenAs].Text}, which {cause}. When all instances have this"
+        + " migration, remove its second function, so that the new type is stored.");
 }

@@ -23,16 +23,18 @@ internal static class ScalarShapes
     public static bool IsNumber(Type type) => type == typeof(Half) || type == typeof(Int128) || type == typeof(UInt128)
         || (!type.IsEnum && Type.GetTypeCode(type) is >= TypeCode.SByte and <= TypeCode.Decimal);
 
-    public static TypeShape Of(JsonTypeInfo contract)
+    /// <summary>Null: a converter of the application writes it.</summary>
+    public static TypeShape? Of(JsonTypeInfo contract)
     {
         var type = contract.Type;
         if (type == typeof(object) || type.Assembly == typeof(JsonElement).Assembly)
-            return new() { Kind = TypeKind.Any };
+            return new() { Kind = TypeKind.Any, Rules = { ReadingRules.OfJson(type, contract.Options) } };
         if (!IsBuiltIn(contract.Converter))
-            return new();
-        if (type.IsEnum)
-            return OfEnum(type, KindOfEnum(type, contract));
-        var shape = Of(type);
+            return null;
+        var shape = type.IsEnum ? OfEnum(type, KindOfEnum(type, contract)) : Of(type);
+        if (shape.Kind == TypeKind.Names)
+            NoteNames(shape, type, contract);
+        shape.Rules.AddRange(ReadingRules.OfNumber(type, contract.Options));
         if (shape.Kind == TypeKind.Number && contract.Options.NumberHandling.HasFlag(JsonNumberHandling.WriteAsString))
             shape.Kind = TypeKind.Text;
         return shape;
@@ -65,10 +67,50 @@ internal static class ScalarShapes
             Kind = kind,
             Form = Enum.GetUnderlyingType(type).Name,
             Members = { members },
+            // The sign bit is not translated, so it must keep its meaning.
+            WrittenBy = kind == TypeKind.Flags ? CombinationsOf(type, onlyNegative: true) : "",
             Removed = { KnownMembers.RemovedFrom(type, naming: null) },
             IsCaseSensitive = true,
             IsNeverNull = true,
         };
+    }
+
+    /// <summary>The members of flags that have several bits. Their names stand for those bits wherever flags are
+    /// written by name, as the keys of a dictionary are.</summary>
+    public static string CombinationsOf(Type type, bool onlyNegative = false)
+    {
+        var fields = type.IsDefined(typeof(FlagsAttribute))
+            ? type.GetFields(BindingFlags.Public | BindingFlags.Static)
+            : [];
+        var members = from field in fields
+                      let number = NumberOf(field.GetRawConstantValue()!)
+                      where onlyNegative ? number < 0 : !long.IsPow2(number)
+                      select FormattableString.Invariant($"{field.Name}={number}");
+        return string.Join(' ', members.Order(StringComparer.Ordinal));
+    }
+
+    /// <summary>Completes an enum that is written by its names.</summary>
+    /// <returns>Whether a policy gives a member another name.</returns>
+    public static bool NoteNames(TypeShape shape, Type type, JsonTypeInfo contract)
+    {
+        var exact = type.GetFields(BindingFlags.Public | BindingFlags.Static)
+            .Select(field => field.GetCustomAttribute<JsonStringEnumMemberNameAttribute>()?.Name).ToList();
+        shape.WrittenBy = CombinationsOf(type);
+        shape.Rules.AddRange(ReadingRules.OfNames(contract));
+        if (shape.Members.Any(member => member.Number == 0))
+            shape.Rules.Add("has a name for 0, which stands for an unset value");
+        foreach (var member in shape.Members.Where(one => !shape.IsAlias(one)))
+        {
+            var json = JsonSerializer.SerializeToElement(Enum.ToObject(type, member.Number), contract).ToString();
+            // Flags with a bit that has no name are stored as their number.
+            if (type.IsDefined(typeof(FlagsAttribute)))
+                member.Rules.Add(FormattableString.Invariant($"has the number {member.Number}"));
+            member.IsExact = exact.Contains(member.Name);
+            if (!shape.Members.Any(one => one.Name == json))
+                member.WrittenBy = json;
+        }
+
+        return shape.Members.Any(member => member.WrittenBy is not "");
     }
 
     private static long NumberOf(object value) =>

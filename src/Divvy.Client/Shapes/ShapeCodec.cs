@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 using Divvy.Client.Calls;
+using Divvy.Client.Calls.Json;
 using Divvy.Client.Framing;
 using Divvy.StorageFormats.Shapes;
 
@@ -29,19 +30,34 @@ internal sealed class ShapeCodec : IShardCallSerializer
     /// <summary>The application's serializer, which translates nothing.</summary>
     public IShardCallSerializer Plain => catalog.Serializer;
 
-    /// <summary>Whether the record has other versions, which tell a removed member from a renamed one.</summary>
-    public bool HasHistory => Binding != ShapeBinding.None;
+    /// <summary>It writes stored values, so one that could be taken for a former form is rejected.</summary>
+    public bool ChecksUnmarked { get; init; }
+
+    /// <inheritdoc cref="ShapeBinding.HasHistory"/>
+    public bool HasHistory => Binding.HasHistory;
+
+    /// <summary>False: Divvy cannot see into the values, so it translates none.</summary>
+    public bool IsChecked => catalog.Options is not null;
+
+    private JsonTranslator Unmarked => field ??= new(catalog, Binding) { LacksMarks = true };
 
     /// <summary>Whether a translation can change a value of a type.</summary>
     public bool Needs(Type type, Translation direction) =>
         (HasHistory || catalog.Migrations.Count > 0) && RootOf(type).Needs.HasFlag(direction);
 
     /// <summary>Returns the same span if nothing has changed.</summary>
-    public ReadOnlySpan<byte> Translate(ReadOnlySpan<byte> json, Type type, Translation direction)
+    /// <param name="json">The value.</param>
+    /// <param name="type">Its type.</param>
+    /// <param name="direction">Whether it is read or written.</param>
+    /// <param name="lacksMarks">A caller of an earlier release has written it.</param>
+    public ReadOnlySpan<byte> Translate(
+        ReadOnlySpan<byte> json, Type type, Translation direction, bool lacksMarks = false)
     {
         if (!Needs(type, direction))
             return json;
-        var translated = translator.Translate(json, RootOf(type).Name, direction);
+        var translated = (lacksMarks ? Unmarked : translator).Translate(json, RootOf(type).Name, direction);
+        if (direction == Translation.Write && ChecksUnmarked && Needs(type, Translation.Check))
+            CheckUnmarked(translated, type);
         return json.SequenceEqual(translated) ? json : translated;
     }
 
@@ -65,6 +81,22 @@ internal sealed class ShapeCodec : IShardCallSerializer
     {
         hasUnknownMembers = false;
         return (Plain as JsonCallSerializer)?.FindMismatch(type, json, explains, out hasUnknownMembers);
+    }
+
+    private void CheckUnmarked(byte[] json, Type type)
+    {
+        try
+        {
+            translator.Translate(json, RootOf(type).Name, Translation.Read);
+        }
+        catch (InvalidDataException unclear)
+        {
+            var name = TypeNames.Of(type);
+            throw new NotSupportedException(
+                $"This {name} could be taken for a value that needs its migration, because its type is not recorded."
+                    + $" Add [assembly: StoredValue(typeof({name}))].",
+                unclear);
+        }
     }
 
     private (string Name, Translation Needs) RootOf(Type type)

@@ -14,4 +14,7 @@ internal enum Translation
 
     /// <summary>From the form that this build's types write to the stored one.</summary>
     Write = 4,
+
+    /// <summary>Reading back what was written, for a type that has a migration but no recorded mark.</summary>
+    Check = 8,
 }

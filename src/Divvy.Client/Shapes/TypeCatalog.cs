@@ -59,7 +59,11 @@ internal sealed class TypeCatalog
             names[type] = name;
             var shape = name.Length <= MaxNameLength ? Create(type) : new();
             shape.Name = name;
-            if (shape.Kind != TypeKind.Opaque)
+            // Version 0.4.0 has not recorded that these are never null.
+            if (type.IsValueType && shape is { Kind: TypeKind.List or TypeKind.Opaque, IsOption: false, Form: "" }
+                && Nullable.GetUnderlyingType(type) is null)
+                shape.Rules.Add(TypeShape.RejectsNull);
+            if (Options is not null && (shape.Kind != TypeKind.Opaque || shape.WrittenBy is not ""))
                 AddMigrations(shape, type);
             return Add(shape);
         }
@@ -76,7 +80,9 @@ internal sealed class TypeCatalog
     {
         try
         {
-            return Options is null ? new() { Form = "the serializer is unchecked" } : Create(Options.GetTypeInfo(type));
+            return Options is null
+                ? new() { Form = "the serializer is unchecked", WrittenBy = OpaqueForms.Of(type, Serializer) }
+                : Create(Options.GetTypeInfo(type));
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
@@ -99,21 +105,36 @@ internal sealed class TypeCatalog
     {
         var type = contract.Type;
         if (Nullable.GetUnderlyingType(type) is { } value)
-            return ScalarShapes.IsBuiltIn(contract.Converter) ? Nullably(Describe(value)) : new();
+            return ScalarShapes.IsBuiltIn(contract.Converter) ? Nullably(Describe(value)) : Opaque(contract);
+        if (TypeLayout.WrappedIn(contract) is { } optional)
+            return new() { Kind = TypeKind.List, Element = Describe(optional) };
         if (contract.Kind == JsonTypeInfoKind.Object)
             return CreateObject(contract);
         if ((contract.ElementType ?? ReadOnlyContracts.ElementTypeOf(contract)) is not { } element)
-            return ScalarShapes.Of(contract);
+            return ScalarShapes.Of(contract) ?? Opaque(contract);
         if (contract.PolymorphismOptions is not null)
-            return new();
+            return Opaque(contract);
         var shape = new TypeShape { Kind = TypeKind.List, Element = Describe(element), Form = ListFormOf(type) };
+        if (!type.IsArray && !TypeLayout.IsFramework(type))
+            shape.Rules.Add("is read by a collection class that can check or merge its elements");
+        if (contract.Kind != JsonTypeInfoKind.None && !type.IsArray
+            && CollectionContract.FindProblem(contract) is not null)
+            shape.Rules.Add("cannot be read");
         if (contract.KeyType is { } key)
         {
             shape.Kind = TypeKind.Dictionary;
             shape.Key = Describe(key);
+            shape.WrittenBy = ScalarShapes.CombinationsOf(key);
         }
+        if (shape.Form is TypeShape.Set)
+            shape.Rules.AddRange(ReadingRules.OfKeys(type, element));
+        else if (contract.KeyType == typeof(string))
+            shape.Rules.AddRange(ReadingRules.OfKeys(type, typeof(string)));
         return shape;
     }
+
+    private static TypeShape Opaque(JsonTypeInfo contract) =>
+        new() { WrittenBy = OpaqueForms.Of(contract.Type, contract.Converter, contract.Options) };
 
     private static TypeShape Nullably(string value) =>
         new() { Name = $"{value}?", Kind = TypeKind.Nullable, Element = value };
@@ -134,7 +155,12 @@ internal sealed class TypeCatalog
         var ignored = contract.Properties.Where(one => one is { Get: null, Set: null }).Select(one => one.Name);
         var derived = from one in contract.PolymorphismOptions?.DerivedTypes ?? []
                       where one.TypeDiscriminator is not null
-                      select new MemberShape { Name = $"{one.TypeDiscriminator}", Type = Describe(one.DerivedType) };
+                      select new MemberShape
+                      {
+                          Name = $"{one.TypeDiscriminator}",
+                          Type = Describe(one.DerivedType),
+                          WrittenBy = one.TypeDiscriminator is int ? "a number" : "",
+                      };
         return new()
         {
             Kind = TypeKind.Object,
@@ -146,8 +172,18 @@ internal sealed class TypeCatalog
             Ignored = { ignored.Order(StringComparer.Ordinal) },
             IsCaseSensitive = !contract.Options.PropertyNameCaseInsensitive,
             IsNeverNull = contract.Type.IsValueType,
+            WrittenBy = contract.Options.MaxDepth > 64 ? $"up to a depth of {contract.Options.MaxDepth}" : "",
+            HasExtensionData = contract.Properties.Any(property => property.IsExtensionData),
+            Rules = { ReadingRules.Of(contract) },
         };
     }
+
+    private static bool HasTuples(Type type) => type.IsAssignableTo(typeof(ITuple))
+        || (type.HasElementType && HasTuples(type.GetElementType()!)) || type.GenericTypeArguments.Any(HasTuples);
+
+    /// <summary>A class has the names of the tuples that it passes to its generic base class.</summary>
+    private static TupleElementNamesAttribute? FindTuplesOfBase(Type? type) =>
+        type is null ? null : type.GetCustomAttribute<TupleElementNamesAttribute>() ?? FindTuplesOfBase(type.BaseType);
 
     private MemberShape CreateMember(JsonPropertyInfo property, JsonTypeInfo owner)
     {
@@ -157,8 +193,9 @@ internal sealed class TypeCatalog
         var isQuoted = (property.NumberHandling ?? owner.NumberHandling)?.HasFlag(JsonNumberHandling.WriteAsString);
         var type = property.CustomConverter is null && isQuoted != true
             ? Describe(property.PropertyType)
-            : DescribeConverted(property.PropertyType, property.CustomConverter);
-        var tuples = (property.AttributeProvider as MemberInfo)?.GetCustomAttribute<TupleElementNamesAttribute>();
+            : DescribeConverted(property.PropertyType, property.CustomConverter, owner.Options);
+        var tuples = (property.AttributeProvider as MemberInfo)?.GetCustomAttribute<TupleElementNamesAttribute>()
+            ?? (HasTuples(property.PropertyType) ? FindTuplesOfBase(owner.Type) : null);
         return new()
         {
             Name = property.Name,
@@ -167,18 +204,47 @@ internal sealed class TypeCatalog
             IsComputed = !isRead,
             IsRequired = property.IsRequired,
             IsOmissible = isRead && hasCondition,
+            WrittenBy = isRead ? FormOf(property, owner) : "",
+            Rules = { isRead ? ReadingRules.Of(property, owner) : [] },
         };
     }
 
+    /// <summary>Empty: the member is always written, without a converter or with one that Divvy knows.</summary>
+    private static string FormOf(JsonPropertyInfo property, JsonTypeInfo owner)
+    {
+        var value = Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType;
+        var converter = ConverterOf(property, value);
+        var isKnown = converter is null || (value.IsEnum && ScalarShapes.WritesNames(converter));
+        var form = isKnown ? "" : OpaqueForms.Of(value, converter!, property.Options);
+        return ExactMembers.DependsOnInitializer(property) ? form + OpaqueForms.OfOmitted(property, owner) : form;
+    }
+
+    /// <summary>The serializer hides the converter of a nullable member inside one of its own.</summary>
+    private static JsonConverter? ConverterOf(JsonPropertyInfo property, Type value) =>
+        value != property.PropertyType && property.CustomConverter is { } wrapper && ScalarShapes.IsBuiltIn(wrapper)
+            ? TypeLayout.ConverterOf(property.AttributeProvider, value) ?? wrapper
+            : property.CustomConverter;
+
+    private static JsonTypeInfo ContractWith(JsonConverter converter, Type type, JsonSerializerOptions options)
+    {
+        var own = new JsonSerializerOptions(options);
+        own.Converters.Insert(0, converter);
+        return own.GetTypeInfo(type);
+    }
+
     /// <summary>Describes a member that has a converter, or else whose numbers are written as text.</summary>
-    private string DescribeConverted(Type type, JsonConverter? converter)
+    private string DescribeConverted(Type type, JsonConverter? converter, JsonSerializerOptions options)
     {
         var value = Nullable.GetUnderlyingType(type) ?? type;
         if (converter is null && !ScalarShapes.IsNumber(value))
             return Describe(type);
         var isNamed = value.IsEnum && ScalarShapes.WritesNames(converter!);
         var shape = isNamed ? ScalarShapes.OfEnum(value, TypeKind.Names) : new();
-        shape.Name = isNamed ? $"{prefix}{value} by name" : $"{prefix}{value} with a converter";
+        shape.Name = isNamed ? $"{prefix}{value} by name" : $"{prefix}{value}{TypeShape.Converted}";
+        if (isNamed && ScalarShapes.NoteNames(shape, value, ContractWith(converter!, type, options)))
+            shape.Name += $" {TypeNames.Of(converter!.GetType())}";
+        if (!isNamed && value.IsValueType)
+            shape.Rules.Add(TypeShape.RejectsNull);
         Add(shape);
         return value == type ? shape.Name : Add(Nullably(shape.Name));
     }

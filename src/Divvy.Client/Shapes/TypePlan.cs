@@ -40,16 +40,22 @@ internal sealed class TypePlan
             Needs |= History.Foreign.Any() ? Translation.ReadArgument : Translation.None;
         }
         var hasChangedMembers = Obsolete.Count + Unmigrated.Count + FormerDefaults.Count > 0;
-        if (numbers is not null || type.Formers.Count > 0 || hasChangedMembers)
+        Mark = binding.Forms.MarkOf(type.Name);
+        if (numbers is not null || type.Formers.Count > 0 || hasChangedMembers || Mark != 0)
             Needs |= Translation.Read | Translation.ReadArgument;
-        if (numbers is not null || type.WrittenAs is not "" || Restrictions.Count > 0)
+        if (numbers is not null || type.WrittenAs is not "" || Restrictions.Count > 0 || Mark != 0)
             Needs |= Translation.Write;
+        if (type is { Formers.Count: > 0, WrittenAs: "" } && Mark == 0)
+            Needs |= Translation.Write | Translation.Check;
     }
 
     public Translation Needs { get; }
 
+    /// <inheritdoc cref="StoredForms.MarkOf"/>
+    public int Mark { get; }
+
     /// <inheritdoc cref="ShapeBinding.FormerDefaultsOf"/>
-    public List<(string Member, string Json)> FormerDefaults { get; } = [];
+    public List<(string Member, string Json, bool NeedsMigration)> FormerDefaults { get; } = [];
 
     /// <inheritdoc cref="TypeHistory.IsWrittenLater"/>
     public bool IsWrittenLater => History?.IsWrittenLater == true;
@@ -103,10 +109,17 @@ internal sealed class TypePlan
         if (numbers is null)
             return key;
         var culture = CultureInfo.InvariantCulture;
-        var named = direction == Translation.Write ? null : foreign.Find(member => member.Name == key);
-        if (!long.TryParse(key, culture, out var number) && named is null)
+        if (long.TryParse(key, culture, out var number))
+            return TranslateNumber(number, direction).ToString(culture);
+        // Flags have several names. Those that the build does not know become a number, and the others stay.
+        var names = key.Split(", ");
+        var unknown = direction == Translation.Write ? [] : foreign.FindAll(member => names.Contains(member.Name));
+        if (unknown.Count == 0)
             return key;
-        return TranslateNumber(named?.Stored ?? number, direction).ToString(culture);
+        number = TranslateNumber(unknown.Aggregate(0L, (bits, member) => bits | member.Stored), direction);
+        foreach (var name in names.Except(unknown.Select(member => member.Name)))
+            number |= type.Find(name)?.Number ?? throw new InvalidDataException($"It cannot read the key '{key}'.");
+        return number.ToString(culture);
     }
 
     private bool IsRecorded(MemberShape member) =>

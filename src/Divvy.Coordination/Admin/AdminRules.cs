@@ -36,6 +36,7 @@ public static class AdminRules
     internal static readonly AccessRule DeleteValue = OfValues(AccessRole.Admin, "delete");
     internal static readonly AccessRule ImportValues = OfValues(AccessRole.Admin, "import", "from");
     internal static readonly AccessRule ImportShapes = OfValues(AccessRole.Admin, "shapes");
+    internal static readonly AccessRule RewriteValues = OfValues(AccessRole.Admin, "rewrite", "from");
 
     internal static readonly AccessRule ListExceptions = OfEntities(AccessRole.Operate, "exceptions");
     internal static readonly AccessRule ShowEntity = OfEntities(AccessRole.Operate, "show");

@@ -35,7 +35,7 @@ internal static class Payloads
             var bytes = invocation.Arguments[index].Span;
             if (typeof(T) == typeof(FinalFailure))
                 return (T)(object)FinalFailure.FromBytes(bytes);
-            bytes = codec.Translate(bytes, typeof(T), Translation.ReadArgument);
+            bytes = codec.Translate(bytes, typeof(T), Translation.ReadArgument, invocation.LacksMarks);
             var value = codec.Plain.Read<T>(bytes);
             return (codec.Plain as JsonCallSerializer)?.FindUnknownMember<T>(bytes) is { } member
                 ? throw new InvalidDataException($"The owner's version does not know its member '{member}'.")

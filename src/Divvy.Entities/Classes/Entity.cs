@@ -205,7 +205,7 @@ public abstract class Entity : IEntityContract
     internal virtual bool Save(IBufferWriter<byte> output, ShardStoreOptions options) => false;
 
     /// <summary>Whether the state is no longer the one that was serialized as these bytes.</summary>
-    internal virtual bool HasChanged(byte[]? loaded, ShardStoreOptions options) => false;
+    internal virtual bool HasChanged(byte[]? loaded, byte[]? stored, ShardStoreOptions options) => false;
 
     private static string CheckName(string name)
     {
@@ -221,14 +221,17 @@ public abstract class Entity : IEntityContract
         await OnActivatedAsync(turn.CancellationToken).ConfigureAwait(false);
         if (turn.Collections is { } read)
             await read.CompleteAsync().ConfigureAwait(false);
-        if (HasChanged(turn.StartState, turn.Context.Store))
+        if (HasChangedSinceStart(turn))
             turn.ThrowIfReadOnly();
         turn.CloseCollections();
         turn.IsActivating = false;
     }
 
     private bool HasChangedIn(EntityTurn turn) =>
-        turn.MayWrite && (turn.Changes.HasOwnChanges || HasChanged(turn.StartState, turn.Context.Store));
+        turn.MayWrite && (turn.Changes.HasOwnChanges || HasChangedSinceStart(turn));
+
+    private bool HasChangedSinceStart(EntityTurn turn) =>
+        HasChanged(turn.StartState.Loaded, turn.StartState.Stored, turn.Context.Store);
 
     private EntitySender<T> Schedule<T>(string name, DateTimeOffset dueAt, Schedule? schedule)
         where T : class, IEntityContract

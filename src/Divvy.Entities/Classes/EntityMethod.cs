@@ -17,6 +17,9 @@ public sealed class EntityMethod(string name, bool isReadOnly, Func<Entity, Enti
     /// <summary>The compiler has found that its code cannot change the state.</summary>
     public bool IsPure { get; init; }
 
+    /// <summary>The compiler has found that it assigns to a member of the state whenever it returns.</summary>
+    public bool AssignsState { get; init; }
+
     /// <summary>Null: it has no attributes about authorization.</summary>
     public MethodInfo? Declaration { get; init; }
 

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
+using Divvy.Client.Calls;
 using Divvy.Client.Storage;
 using Divvy.StorageFormats;
 
@@ -40,7 +41,7 @@ public abstract class Entity<
         set
         {
             // It throws in a read-only turn.
-            _ = Turn.Changes;
+            Turn.Changes.HasSetState = true;
             state = value;
         }
     }
@@ -53,7 +54,7 @@ public abstract class Entity<
     {
         State = createState();
         KeptMembers.Forget(this);
-        Turn.Changes.ClearedState = Turn.Context.Save(this);
+        Turn.Changes.ClearedState = NewStates.Save(Turn.Context, this);
     }
 
     internal override void Load(StateKey key, StoredValue? stored, ShardStoreOptions options)
@@ -68,11 +69,19 @@ public abstract class Entity<
         return true;
     }
 
-    // A computed property can depend on the time, so a copy that is serialized in between must differ too.
-    internal override bool HasChanged(byte[]? loaded, ShardStoreOptions options) =>
-        options.Codec.ToBytes(state) is var current && !current.Span.SequenceEqual(loaded)
-        && options.Codec.ToBytes(options.Codec.Read<TState>(loaded)) != current
-        && options.Codec.ToBytes(state) == current;
+    internal override bool HasChanged(byte[]? loaded, byte[]? stored, ShardStoreOptions options)
+    {
+        if (loaded == NewStates.Incomplete)
+        {
+            var original = stored is null ? createState() : options.Codec.Read<TState>(stored);
+            return ((JsonCallSerializer)options.Serializer).Comparer.FindDifference(state, original) is not null;
+        }
+
+        // A computed property can depend on the time, so a copy that is serialized in between must differ too.
+        return options.Codec.ToBytes(state) is var current && !current.Span.SequenceEqual(loaded)
+            && options.Codec.ToBytes(options.Codec.Read<TState>(loaded)) != current
+            && options.Codec.ToBytes(state) == current;
+    }
 
     internal override Entity NewStateHolder() => new StateHolder(createState);
 

@@ -51,6 +51,8 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
         Shard shard, EntityRequest request, CancellationToken cancellationToken)
     {
         context.Transport.OlderInstances.Observe(request.Protocol);
+        if (request.Protocol < EntityRequest.MarksProtocol && !shard.IsOfHost)
+            request.Call?.Invocation?.LacksMarks = true;
         EntityTurn? turn = null;
         EntityReply reply;
         try

@@ -8,6 +8,7 @@ namespace Divvy.Entities;
 internal sealed class EntityShard : IShardWorker
 {
     private readonly IReadOnlyDictionary<string, EffectLimiter> limiters;
+    private readonly OpenShard shard;
     private readonly IdleSweep idle;
 
     public EntityShard(
@@ -18,6 +19,7 @@ internal sealed class EntityShard : IShardWorker
         IReadOnlyList<SourceHost> sources)
     {
         this.limiters = limiters;
+        this.shard = shard;
         Context = context;
         Turns = new(context, shard);
         Receiver = new(context, shard, Turns);
@@ -83,6 +85,9 @@ internal sealed class EntityShard : IShardWorker
             ? source.HasFoundTimer
             : throw new ShardStoreException(ShardStoreFailure.Unavailable, reply.Cause);
     }
+
+    public Task<bool> RewriteAsync(StateKey key, StoredValue value, ValueRewriter rewriter) =>
+        new EntityRewrite(shard, Turns, rewriter).RunAsync(key, value);
 
     public bool CallFailureHandler(ShardTransaction transaction, Address entity, Parked parked, long command) =>
         new DroppedWork(Context, transaction, entity, parked).CallHandler(command);

@@ -41,7 +41,7 @@ internal static class BegunMark
                 values.Add((KeyOfPart(turn, mark.Parts++), new(part, context.ExpiryAfter(Life, turn.Key))));
         }
 
-        if (turn is { HasDraft: true, StartState: { } draft })
+        if (turn is { HasDraft: true, StartState.Loaded: { } draft })
             values.Add((turn.KeyOf(ValueKind.Draft), new(draft, context.ExpiryAfter(Life, turn.Key))));
         values.Add((KeyOf(turn), StoredValue.Due(mark.ToByteArray(), DueTimes.AtOnce(context.NowMs))));
         return values;

@@ -148,7 +148,7 @@ public sealed class EntityTurn
     internal IServiceProvider Services => (Scope ??= Context.Services.CreateAsyncScope()).ServiceProvider;
 
     /// <summary>The state at the turn's start, serialized; null: the class has none.</summary>
-    internal byte[]? StartState { get; set; }
+    internal (byte[]? Loaded, byte[]? Stored) StartState { get; set; }
 
     /// <summary>All that the turn has seen is stored when this batch is; null: it is already.</summary>
     internal WriteBatch? Dependency { get; set; }

@@ -27,14 +27,14 @@ internal sealed class Resident
         if (type.Initial is not { } initial || initial.Codec != Codec)
         {
             holder.Load(key, null, context.Store);
-            initial = new(Codec, context.Save(holder));
+            initial = new(Codec, NewStates.Save(context, holder));
             type.Initial = initial;
         }
 
         holder.Load(key, stored, context.Store);
-        Loaded = context.Save(holder);
+        Loaded = NewStates.Save(context, holder);
         Unchanged = stored is null ? initial.Bytes : Loaded;
-        if (stored is null && !AreEqual(Loaded, initial.Bytes))
+        if (stored is null && Loaded != NewStates.Incomplete && !AreEqual(Loaded, initial.Bytes))
         {
             Loaded = StateDraft.Adopt(turn, holder, Loaded!);
             IsDraft = true;

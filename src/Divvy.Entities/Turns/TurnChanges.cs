@@ -55,6 +55,9 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
     /// <summary>The state right after it was cleared.</summary>
     public byte[]? ClearedState { get; set; }
 
+    /// <summary>The method has assigned to <c>State</c> itself, even if the value was equal.</summary>
+    public bool HasSetState { get; set; }
+
     private Address Entity => new() { Type = type, Key = key };
 
     public static long CountOf(StoredValue? counter) =>

@@ -26,6 +26,8 @@ internal sealed class TurnObjects(EntityTurn turn, Activation activation, Stored
 
     private EntityMethod Method => turn.Method!;
 
+    private bool HasSetState => turn.Changes.HasSetState || Method.AssignsState;
+
     /// <summary>Returns the object on which the method runs. It runs the application's constructors.</summary>
     public Entity Prepare()
     {
@@ -40,7 +42,7 @@ internal sealed class TurnObjects(EntityTurn turn, Activation activation, Stored
         }
 
         resident ??= Create(type);
-        turn.StartState = resident.Loaded;
+        turn.StartState = (resident.Loaded, resident.Stored);
         if (own is not null && resident.Holder is { } holder)
             own.TakeStateOf(holder);
         return own ?? resident.Holder!;
@@ -63,7 +65,7 @@ internal sealed class TurnObjects(EntityTurn turn, Activation activation, Stored
             CompleteRead(resident!);
         else if (turn.Changes.IsUnfinished)
             throw new InvalidOperationException("Send, Schedule and Run must be followed by the method to run.");
-        else if (resident!.Holder is { } holder && turn.Context.Save(holder) is { } state)
+        else if (resident!.Holder is { } holder && Save(resident, holder) is { } state)
             CompleteWrite(resident, state);
         else if (NeedsState(resident))
             CompleteWrite(resident, turn.Context.Store.Serializer is JsonCallSerializer ? [.. "{}"u8] : []);
@@ -110,9 +112,11 @@ internal sealed class TurnObjects(EntityTurn turn, Activation activation, Stored
 
     private void CompleteRead(Resident read)
     {
+        // Such a state cannot be checked, so the next turn loads it again.
+        var isIncomplete = read.Loaded == NewStates.Incomplete;
         var needsCheck = read.Holder?.HasMutableState == true && (isExclusive || Method.IsDueForCheck());
-        var isSame = !needsCheck || Resident.AreEqual(turn.Context.Save(read.Holder!), read.Loaded);
-        if (!isSame && read.Holder!.HasChanged(read.Loaded, turn.Context.Store))
+        var isSame = !needsCheck || isIncomplete || Resident.AreEqual(turn.Context.Save(read.Holder!), read.Loaded);
+        if (!isSame && read.Holder!.HasChanged(read.Loaded, read.Stored, turn.Context.Store))
         {
             Method.HasChangedState = true;
             throw new InvalidOperationException("The state has changed in a method that is marked [ReadOnly].");
@@ -120,14 +124,26 @@ internal sealed class TurnObjects(EntityTurn turn, Activation activation, Stored
 
         // A property that follows the clock hides a change, so such a state is loaded again.
         if (isExclusive)
-            GiveBack(isCurrent: isSame && !read.IsDraft);
+            GiveBack(isCurrent: isSame && !read.IsDraft && !isIncomplete);
+    }
+
+    /// <summary>A state that cannot be written yet fails only a turn that has to store it.</summary>
+    private byte[]? Save(Resident written, Entity holder)
+    {
+        var wasCleared = turn.Changes.ClearedState == NewStates.Incomplete && !turn.UseCollections().HasItems();
+        var wasIncomplete = written.Loaded == NewStates.Incomplete && !HasSetState && !NeedsState(written);
+        var isUntouched = (wasCleared || wasIncomplete)
+            && !holder.HasChanged(NewStates.Incomplete, wasCleared ? null : written.Stored, turn.Context.Store);
+        return isUntouched ? NewStates.Incomplete : turn.Context.Save(holder);
     }
 
     private void CompleteWrite(Resident written, byte[] state)
     {
         // An entity with items keeps the new state, so that it still exists and is listed.
         var isCleared = Resident.AreEqual(state, turn.Changes.ClearedState) && !turn.UseCollections().HasItems();
-        var isUnchanged = Resident.AreEqual(state, written.Unchanged) && !NeedsState(written);
+        // A state that was set must not depend on defaults, which a later version can change (E35).
+        var isUnchanged = Resident.AreEqual(state, HasSetState ? written.Stored : written.Unchanged)
+            && !NeedsState(written);
         var next = isUnchanged ? written.Stored : state;
         next = isCleared ? null : next;
         if (next != written.Stored)

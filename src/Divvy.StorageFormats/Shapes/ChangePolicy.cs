@@ -21,15 +21,21 @@ internal static class ChangePolicy
                 var gained = follows ? FindNewName(difference, differences) : null;
                 var isBreaking = difference.Kind switch
                 {
+                    _ when difference.IsOfReleasedWriter => follows,
+                    _ when IsOfExtensionData(difference) && older.HasRules && follows => true,
                     DifferenceKind.LostMember =>
                         wasMigrated || gained is not null || (follows && IsErased(difference, comparison)),
+                    DifferenceKind.GainedRule or DifferenceKind.UnusedMigration => follows,
+                    DifferenceKind.MigratedKey or DifferenceKind.RevertsStored or DifferenceKind.RawMarks => follows,
                     DifferenceKind.GainedMember => wasMigrated && !differences.Exists(IsMigratedAway),
                     DifferenceKind.LostNumber or DifferenceKind.UnclearParameter => follows,
-                    DifferenceKind.RemovedMember => false,
+                    DifferenceKind.RemovedMember or DifferenceKind.DropsMark => false,
                     _ => true,
                 };
-                if (isBreaking)
-                    yield return ChangeTexts.Forward(place, difference, gained, wasMigrated);
+                if (!isBreaking)
+                    continue;
+                var container = gained is null ? null : root.FindContainer(difference, gained);
+                yield return ChangeTexts.Forward(place, difference, gained, wasMigrated, container);
             }
         }
 
@@ -48,21 +54,43 @@ internal static class ChangePolicy
     {
         foreach (var (place, root) in comparison.Differences.Any() ? comparison.Places : [])
         {
-            foreach (var difference in root.Collect())
-            {
-                var isBreaking = difference.Kind switch
-                {
-                    DifferenceKind.LostMember => IsErased(difference, comparison),
-                    DifferenceKind.GainedMember => older.MigratedMembers.Contains(difference.ReadMember),
-                    DifferenceKind.LostNumber or DifferenceKind.LostParameter => false,
-                    DifferenceKind.UnclearParameter => false,
-                    _ => !(isRestricted && difference is { IsOfRange: true, Owner: not null }),
-                };
-                if (isBreaking)
-                    yield return ChangeTexts.Backward(place, difference, isRollback);
-            }
+            foreach (var difference in root.Collect().Where(IsBreaking))
+                yield return ChangeTexts.Backward(place, difference, isRollback);
         }
+
+        bool IsBreaking(Difference difference) => difference.Kind switch
+        {
+            DifferenceKind.LostMember => IsErased(difference, comparison),
+            DifferenceKind.GainedMember => older.MigratedMembers.Contains(difference.ReadMember),
+            DifferenceKind.LostNumber or DifferenceKind.LostParameter or DifferenceKind.UnclearParameter => false,
+            DifferenceKind.UnusedMigration or DifferenceKind.MigratedKey or DifferenceKind.RevertsStored => false,
+            DifferenceKind.DropsMark => false,
+            _ => !(isRestricted && difference is { IsOfRange: true, Owner: not null }),
+        };
     }
+
+    /// <summary>The changes for which a build that equals a version further back could also be a rename.</summary>
+    /// <param name="comparison">Its writer is the version that has run last.</param>
+    public static IEnumerable<ShapeChange> Skipping(ShapeComparison comparison) =>
+        from one in comparison.Places
+        where !one.Place.IsTransient
+        let differences = one.Root.Collect().FindAll(difference => !difference.Written.HasRemoved(difference.Member))
+        from lost in differences
+        let gained = FindNewName(lost, differences)
+        where gained is not null
+        select ChangeTexts.Skipping(one.Place, lost, gained);
+
+    /// <summary>The new members for which stored values would not get one declared default.</summary>
+    /// <param name="comparison">Its writer is a predecessor of the build.</param>
+    /// <param name="check">The check of the build's defaults.</param>
+    public static IEnumerable<ShapeChange> WrongDefaults(ShapeComparison comparison, DefaultCheck check) =>
+        from one in comparison.Places
+        where !one.Place.IsTransient
+        from gained in one.Root.Collect()
+        where gained.Kind == DifferenceKind.GainedMember
+        let problem = check(gained.Read, gained.Member)
+        where problem is not null
+        select ChangeTexts.Forward(one.Place, gained with { Kind = problem.Value }, gained: null);
 
     /// <summary>The places of a predecessor whose values a new build would leave behind.</summary>
     /// <param name="older">The predecessor.</param>
@@ -92,9 +120,15 @@ internal static class ChangePolicy
             select difference.WrittenMember;
     }
 
-    /// <summary>A reader keeps a member that it does not know, unless it computes, ignores or migrates it.</summary>
-    private static bool IsErased(Difference lost, ShapeComparison comparison) =>
-        lost.Read.Overwrites(lost.Member) || comparison.Converted.Contains(lost);
+    /// <summary>A reader keeps a member that it does not know, unless it computes, ignores, rejects or migrates it,
+    /// or drops its marks.</summary>
+    private static bool IsErased(Difference lost, ShapeComparison comparison) => lost.Read.Overwrites(lost.Member)
+        || lost.Read.Rules.Contains(TypeShape.RejectsUnknown) || comparison.Converted.Contains(lost)
+        || comparison.LosesMarks(lost);
+
+    /// <summary>Whether a member may have got or lost <c>[JsonExtensionData]</c>, which moves its entries.</summary>
+    private static bool IsOfExtensionData(Difference one) => one.Written.HasExtensionData != one.Read.HasExtensionData
+        && one.Kind == (one.Read.HasExtensionData ? DifferenceKind.LostMember : DifferenceKind.GainedMember);
 
     /// <summary>A member can also have moved to another object of the same value.</summary>
     private static Difference? FindNewName(Difference lost, List<Difference> all) =>

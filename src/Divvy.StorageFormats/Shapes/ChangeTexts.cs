@@ -28,10 +28,12 @@ internal static class ChangeTexts
     /// <param name="difference">Its writer is the older version.</param>
     /// <param name="gained">A member that may be the new name of a lost one; null: there is none.</param>
     /// <param name="wasMigrated">An earlier version had a migration for the member.</param>
-    public static ShapeChange Forward(Place place, Difference difference, Difference? gained, bool wasMigrated = false)
+    /// <param name="container">The innermost type that has both the lost and the gained member, at any depth.</param>
+    public static ShapeChange Forward(
+        Place place, Difference difference, Difference? gained, bool wasMigrated = false, TypeShape? container = null)
     {
         var cause = CauseOf(difference, difference.Written, difference.Read);
-        var remedy = RemedyOf(difference, gained);
+        var remedy = RemedyOf(difference, gained, container);
         if (gained is not null)
         {
             cause += $", and {gained.Subject} has the new member '{gained.Member}'";
@@ -42,9 +44,19 @@ internal static class ChangeTexts
             remedy = "Restore the migration. 'divvy shapes migrations' counts the values that need it.";
         }
         var id = IdOf(place, difference, "forward");
-        var accept = $"If no value is affected, declare store.AcceptChange(\"{id}\").";
+        var accept = $"{ConditionOf(difference)}, declare store.AcceptChange(\"{id}\").";
         return new(id, place, Sentence(cause), $"{remedy} {accept}");
     }
+
+    /// <summary>A build equals a version before the last two, and the last one has a member in place of its own.
+    /// </summary>
+    public static ShapeChange Skipping(Place place, Difference lost, Difference gained) => new(
+        IdOf(place, lost, "forward"),
+        place,
+        Sentence(
+            $"{lost.Subject} has lost its member '{lost.Member}', and {gained.Subject} has '{gained.Member}' again"),
+        $"If it was renamed, add [JsonPropertyName(\"{lost.Member}\")] to it. If this is a rollback, go back one"
+            + " version at a time.");
 
     /// <summary>An older version would misread what a newer one writes.</summary>
     /// <param name="place">Where the values are.</param>
@@ -54,18 +66,26 @@ internal static class ChangeTexts
     {
         var (kind, subject, newer, older, member) = difference;
         var isDropped = kind == DifferenceKind.LostMember && !older.Overwrites(member);
+        var isFirstDerived = older is { Kind: TypeKind.Object, Derived.Count: 0 } && newer.Derived.Count > 0;
         var cause = kind switch
         {
             DifferenceKind.GainedMember or DifferenceKind.GainedRequired => $"{subject} no longer has '{member}'",
+            DifferenceKind.LostMember when older.Rules.Contains(TypeShape.RejectsUnknown) =>
+                $"{subject} has the new member '{member}', and the older one {TypeShape.RejectsUnknown}",
+            DifferenceKind.LostMember when isDropped && older.HasExtensionData =>
+                $"{subject}.{member} has a migration, which would run again after the older [JsonExtensionData] had"
+                + " copied it",
+            DifferenceKind.GainedRule => $"the older {subject} {difference.Details.Read}",
             DifferenceKind.LostMember when isDropped => $"a migration would drop the new member {subject}.{member}",
             DifferenceKind.LostMember => $"{subject}.{member} is no longer computed or ignored",
             DifferenceKind.RemovedMember => $"{subject}.{member} is stored again after [RemovedMembers] has named it",
+            DifferenceKind.OtherType when isFirstDerived => $"{subject} has its first derived type",
             DifferenceKind.LostDerived => $"{subject} has the new derived type '{member}'",
             DifferenceKind.LostName => $"{subject} has the new member {member}",
             _ => CauseOf(difference, older, newer),
         };
         var id = IdOf(place, difference, "backward");
-        var accept = $"If no value is affected, declare store.AcceptChange(\"{id}\") in the newer version.";
+        var accept = $"{ConditionOf(difference)}, declare store.AcceptChange(\"{id}\") in the newer version.";
         if (isRollback && place.IsTransient)
             return BesideNewer(new(id, place, Sentence(cause), Remedy: ""));
         if (isRollback)
@@ -81,6 +101,14 @@ internal static class ChangeTexts
             keep = "Give the member another name";
         if (isDropped)
             keep = "First deploy a version that only removes the migration's second function";
+        if (isDropped && older.HasExtensionData)
+            keep = "First deploy a version that only removes [JsonExtensionData]";
+        if (kind == DifferenceKind.LostMember && older.Rules.Contains(TypeShape.RejectsUnknown))
+            keep = "First deploy a version that only allows unknown members";
+        if (kind == DifferenceKind.LostMember && older.Overwrites(member))
+            keep = "Give the stored member another name";
+        if (kind is DifferenceKind.GainedRule or DifferenceKind.OtherForm || isFirstDerived)
+            keep = "Undo that change";
         var running = $"Instances of an older version are running, and could not read what this one writes: {cause}.";
         return new(id, place, running, $"{keep}, or stop those instances. {accept}") { IsOfRollout = true };
     }
@@ -93,13 +121,60 @@ internal static class ChangeTexts
         Remedy = "To roll back, stop those instances. This one then takes shards.",
     };
 
+    /// <summary>A value without a mark fits several types, which read it differently.</summary>
+    public static string Unclear(TypeShape type, List<TypeShape> sources)
+    {
+        var choices = sources.Select(
+            source => $"store.AcceptChange(\"{IdOfReading(type, source)}\") to read all such values as {source.Text}");
+        var fitting = string.Join(" and ", sources.Select(one => one.Text));
+        return $"It was stored without a mark, and it fits {fitting},"
+            + $" with different results. Declare {string.Join(", or ", choices)}.";
+    }
+
+    /// <summary>The argument of <c>AcceptChange</c> that decides how such values are read.</summary>
+    public static string IdOfReading(TypeShape type, TypeShape source) =>
+        ValueNames.Digest($"unclear/{type.Text}/{source.Text}")[..IdLength];
+
+    private static bool IsOfOmission(Difference difference) =>
+        $"{difference.Details}".Contains(MemberShape.Omitted, StringComparison.Ordinal);
+
+    private static bool IsOfCombinations(Difference difference) =>
+        difference.Read.Kind is TypeKind.Dictionary or TypeKind.Names or TypeKind.Flags
+        && difference.Written.WrittenBy != difference.Read.WrittenBy;
+
+    private static string ConditionOf(Difference difference) => difference switch
+    {
+        { Kind: DifferenceKind.ReusedName } => "If those values still mean the same, or none is left",
+        { Kind: DifferenceKind.OtherForm or DifferenceKind.GainedRule }
+            or { Written.Kind: TypeKind.Opaque, Read.Kind: TypeKind.Opaque } => "If every value is read as before",
+        _ => "If no value is affected",
+    };
+
     private static string CauseOf(Difference difference, TypeShape older, TypeShape newer)
     {
         var (kind, subject, written, read, member) = difference;
         return kind switch
         {
-            DifferenceKind.SkipsMigration => $"the JSON of {written.Text} looks like that of {read.Text}, so its"
-                + " migration would never run",
+            DifferenceKind.OtherForm when IsOfOmission(difference) =>
+                $"{subject} can be left out of a value, and its initializer or that condition has changed",
+            DifferenceKind.OtherForm when IsOfCombinations(difference) =>
+                $"{subject} has flags whose combinations have changed, and stored values can depend on those",
+            DifferenceKind.RevertsStored =>
+                $"{subject} is stored as {read.Text} already, and the migration would store it as {written.Text}",
+            DifferenceKind.RawMarks =>
+                $"{subject} would be read as plain JSON, in which a {written.Text} may still need its migration",
+            DifferenceKind.MigratedKey => $"{subject} has keys of the type {read.Text}, and no migration converts keys",
+            DifferenceKind.OtherForm => $"{subject} is written by another converter or naming policy, or the type or"
+                + " the options that its converter gets have changed",
+            DifferenceKind.GainedRule => $"{subject} now {difference.Details.Read}",
+            DifferenceKind.ReusedName =>
+                $"{subject} has the new member '{member}', and would read what an earlier one of that name has stored",
+            DifferenceKind.VaryingDefault =>
+                $"the new member {subject}.{member} has another default each time that a stored value is read",
+            DifferenceKind.LostDefault =>
+                $"stored values would not get the initial value of the new member {subject}.{member}",
+            DifferenceKind.SkipsMigration or DifferenceKind.UnusedMigration =>
+                $"the JSON of {written.Text} looks like that of {read.Text}, so its migration would never run",
             DifferenceKind.LostMember or DifferenceKind.LostNumber or DifferenceKind.LostName =>
                 $"{subject} has lost its member '{member}'",
             DifferenceKind.GainedMember => $"{subject} has the new member '{member}'",
@@ -116,18 +191,22 @@ internal static class ChangeTexts
                 $"{written.Text} is stored with other numbers than its code has, which {subject} would not translate",
             DifferenceKind.OtherNumber => $"{subject}.{member} would be stored as another number",
             DifferenceKind.OtherZero => $"{subject}.{member} is not written when it is 0, and 0 has another meaning",
-            _ when newer is { Kind: TypeKind.Opaque, Form: not "" } => $"{newer.Text} cannot be checked: {newer.Form}",
+            _ when newer is { Kind: TypeKind.Opaque, Form: not "", WrittenBy: "" } =>
+                $"{newer.Text} cannot be checked: {newer.Form}",
             _ when older.Text == newer.Text => $"{subject} is written in another form",
             _ => $"{subject} has changed from {older.Text} to {newer.Text}",
         };
     }
 
-    private static string RemedyOf(Difference difference, Difference? gained)
+    private static string Migrate(TypeShape type) =>
+        $"copy the former type as {type.Text}V1 and declare"
+        + $" store.AddMigration<{type.Text}V1, {type.Text}>(convert, revert)";
+
+    private static string RemedyOf(Difference difference, Difference? gained, TypeShape? container)
     {
         var (kind, _, written, read, member) = difference;
         var migrate = difference.Owner is { } owner
-            ? $"copy the former type as {owner.Text}V1 and declare"
-                + $" store.AddMigration<{owner.Text}V1, {owner.Text}>(convert, revert)"
+            ? Migrate(owner)
             : "keep the former type, and add a class, method or collection with the new one";
         var becomesObject = read.Kind == TypeKind.Object && written.Kind != TypeKind.Object;
         var wasScalar = written.Kind is TypeKind.Boolean or TypeKind.Number or TypeKind.Text;
@@ -136,18 +215,39 @@ internal static class ChangeTexts
         var remove = $"If it was removed on purpose, add [RemovedMembers(\"{member}\")] to {read.Text}.";
         return kind switch
         {
-            DifferenceKind.SkipsMigration => "Give the member that has changed another name.",
+            DifferenceKind.SkipsMigration or DifferenceKind.UnusedMigration =>
+                "Give the member that has changed another name.",
+            DifferenceKind.OtherForm when IsOfOmission(difference) => "Undo that change.",
+            DifferenceKind.OtherForm when IsOfCombinations(difference) => "Keep the combined members as they were.",
+            DifferenceKind.OtherForm when read.Kind == TypeKind.Object => "Undo that change.",
+            DifferenceKind.RevertsStored =>
+                "Remove the migration's second function, and stop all instances to deploy it.",
+            DifferenceKind.RawMarks => $"Read it through a migration whose source type has {written.Text} as a member.",
+            DifferenceKind.MigratedKey or DifferenceKind.OtherType when difference.IsOfKey =>
+                Sentence(difference.Owner is null ? migrate : $"give the member another name, {migrate}"),
+            DifferenceKind.OtherForm when read.Kind == TypeKind.Names => "Keep the names with which it was stored.",
+            DifferenceKind.OtherForm =>
+                "Keep the former type and its converter, add a type with another name, and declare a migration.",
+            DifferenceKind.GainedRule => "Undo that change.",
+            DifferenceKind.ReusedName => "Give it another name.",
+            DifferenceKind.VaryingDefault => "Give it a constant default or none, and set it in a method.",
+            DifferenceKind.LostDefault =>
+                "If it has init, use set instead. Otherwise give the type a constructor without parameters.",
+            DifferenceKind.LostMember when read.Rules.Contains(TypeShape.RejectsUnknown) && gained is null =>
+                $"The type {TypeShape.RejectsUnknown}, so restore it. {remove}",
             DifferenceKind.LostMember when read.Overwrites(member) && gained is not null =>
                 $"If it was renamed, add [JsonPropertyName(\"{member}\")] to the new member or private field, and give"
                 + $" the property that no longer stores it another [JsonPropertyName]. {remove}",
             DifferenceKind.LostMember when gained is null => $"A write would erase it, so restore it. {remove}",
-            DifferenceKind.LostMember when gained.Subject != difference.Subject => $"To move it, {migrate}. {remove}",
+            DifferenceKind.LostMember when gained.Subject != difference.Subject =>
+                $"To move it, {Migrate(container ?? read)}. {remove}",
             DifferenceKind.LostMember when difference.Owner is null => $"Restore its name. {remove}",
             DifferenceKind.LostMember =>
                 $"If it was renamed, add [JsonPropertyName(\"{member}\")] to it, or {migrate}. {remove}",
             DifferenceKind.LostNumber =>
                 $"If it was renamed, add [JsonStringEnumMemberName(\"{member}\")] to it. {remove}",
-            DifferenceKind.LostName => $"If it was renamed, add [JsonStringEnumMemberName(\"{member}\")] to it.",
+            DifferenceKind.LostName =>
+                $"If it was renamed, add [JsonStringEnumMemberName(\"{written.Find(member)!.Spelling}\")] to it.",
             DifferenceKind.LostDerived => $"Add [JsonDerivedType(typeof(...), \"{member}\")] to {read.Text}.",
             DifferenceKind.GainedRequired => "Make it optional, with a default value.",
             DifferenceKind.LostParameter => "Keep it, with a default value.",
@@ -159,6 +259,8 @@ internal static class ChangeTexts
             DifferenceKind.OtherNumber => "Keep the two enums apart, or migrate to a property with another name.",
             DifferenceKind.OtherZero => "Keep the enum's first member first.",
             _ when read is { Kind: TypeKind.Opaque, Form: not "" } => "Undo that change.",
+            _ when read.Kind == TypeKind.Opaque && !read.Name.EndsWith(TypeShape.Converted, StringComparison.Ordinal) =>
+                $"Keep the former type, and declare store.AddMigration<{written.Text}, {read.Text}>(convert, revert).",
             _ when becomesObject && wasScalar => Sentence(migrate),
             _ => Sentence(difference.Owner is null ? migrate : $"give the member another name, {migrate}"),
         };
@@ -171,6 +273,12 @@ internal static class ChangeTexts
         // A migration's source type is the former type under another name, and both have stored the member.
         var writer = written.Kind == TypeKind.Object && member is not "" ? "" : written.Text;
         var identity = $"{direction}/{site}/{kind}/{subject}/{member}/{writer}/{read.Text}/{read.Kind}";
+        // An accepted form covers all earlier ones, but not the next.
+        var details = direction is "backward" && kind == DifferenceKind.OtherForm
+            ? difference.Details.Written
+            : difference.Details.Read;
+        if (details is not "")
+            identity += $"/{details}";
         return ValueNames.Digest(identity)[..IdLength];
     }
 

@@ -12,6 +12,15 @@ internal sealed record Difference(
     /// <summary>The reader's class or struct that has the difference; null: it is outside of any.</summary>
     public TypeShape? Owner { get; init; }
 
+    /// <summary>What the writer and the reader have, if the two types do not show it.</summary>
+    public (string Written, string Read) Details { get; init; } = ("", "");
+
+    /// <summary>It is in the keys of a dictionary, which no migration converts.</summary>
+    public bool IsOfKey { get; init; }
+
+    /// <summary>Version 0.4.0 could not see it, and may have admitted it.</summary>
+    public bool IsOfReleasedWriter { get; init; }
+
     /// <summary>Whether the reader can read those values that a writer with its own types could have written.</summary>
     public bool IsOfRange => Kind is DifferenceKind.Narrower or DifferenceKind.LostDerived or DifferenceKind.LostName;
 

@@ -45,4 +45,35 @@ internal enum DifferenceKind
 
     /// <summary>A member is left out when it is 0, and 0 is another member of its enum.</summary>
     OtherZero,
+
+    /// <summary>Another converter or naming policy writes the value, or what a converter sees has changed.</summary>
+    OtherForm,
+
+    /// <summary>Reading follows a rule that it did not follow in the writer's version.</summary>
+    GainedRule,
+
+    /// <summary>A member is new, but an earlier version has stored one with its name.</summary>
+    ReusedName,
+
+    /// <summary>A member is new, and each object gets another default for it.</summary>
+    VaryingDefault,
+
+    /// <summary>A member is new, and reading does not give it the value of its initializer.</summary>
+    LostDefault,
+
+    /// <summary>A new migration has two types that are stored alike, so no value would get it.</summary>
+    UnusedMigration,
+
+    /// <summary>A new migration would have to convert the keys of a dictionary.</summary>
+    MigratedKey,
+
+    /// <summary>The reader has the source type of the writer's migration, so it stores a value without its mark.
+    /// </summary>
+    DropsMark,
+
+    /// <summary>A new migration would store values as its source type that have its target type already.</summary>
+    RevertsStored,
+
+    /// <summary>The reader gets plain JSON, in which the values of a migration have either form.</summary>
+    RawMarks,
 }

@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace Divvy.StorageFormats.Shapes;
 
 /// <summary>Decides whether a build may serve a namespace, and what is recorded if it may (E29 in
@@ -17,6 +15,11 @@ internal sealed class ShapeAdmission
     private readonly ShapeRecord next;
     private readonly HashSet<int> running;
     private readonly int own;
+
+    /// <summary>The index of the version under which 0.4.0 has recorded a new build's code, or else its own. Against
+    /// the versions after that, the build is a rollback.</summary>
+    private readonly int rank;
+
     private List<ShapeIndex> versions = [];
 
     private ShapeAdmission(ShapeRecord record, ShapeApplicant applicant, int own)
@@ -24,6 +27,10 @@ internal sealed class ShapeAdmission
         this.record = record;
         this.applicant = applicant;
         this.own = own;
+        rank = IsNew ? PositionOf(record, ShapeRecord.ReleasedFingerprintOf(applicant.Build)) : own;
+        // Once this release has described that code, another description is a change.
+        if (rank < own && (record.Versions[rank].HasRules || record.Versions.Any(one => one.Upgrades == rank + 1)))
+            rank = own;
         next = record.Clone();
         next.Sessions.Clear();
         next.Sessions.AddRange(record.Sessions.Where(
@@ -34,6 +41,8 @@ internal sealed class ShapeAdmission
     }
 
     private bool IsNew => own == record.Versions.Count;
+
+    private int LastRun => record.Running.LastOrDefault(defaultValue: record.Versions.Count - 1);
 
     /// <summary>For a session that is admitted already, it only notes which others have ended.</summary>
     /// <exception cref="InvalidOperationException">An enum has no number left for a new member.</exception>
@@ -49,14 +58,22 @@ internal sealed class ShapeAdmission
 
     private ShapeVerdict Run(string fingerprint)
     {
+        NoteUnmarked(record.Sessions);
         if (!next.Sessions.Any(one => one.Session == applicant.Session && one.Version == own))
         {
             if (IsNew)
                 Append(fingerprint);
+            next.Versions[own].HasRules = true;
+            NoteUnmarked(next.Sessions);
             if (next.Versions.Count > 1 && FindChanges() is [_, ..] changes)
                 return new(changes, record);
-            next.Sessions.Add(
-                new AdmittedSession { Session = applicant.Session, Instance = applicant.Instance, Version = own });
+            next.Sessions.Add(new AdmittedSession
+            {
+                Session = applicant.Session,
+                Instance = applicant.Instance,
+                Version = own,
+                WritesMarks = true,
+            });
         }
         var restrictions = next.Versions[own].RestrictedTo;
         foreach (var ended in restrictions.Except(running).ToList())
@@ -66,11 +83,21 @@ internal sealed class ShapeAdmission
         return new([], next.Equals(record) ? record : next);
     }
 
+    /// <summary>An earlier release can have copied the members of any version that was recorded while it ran.</summary>
+    private void NoteUnmarked(IEnumerable<AdmittedSession> sessions)
+    {
+        if (sessions.All(one => one.WritesMarks) && !applicant.HasOlderInstances)
+            return;
+        foreach (var version in next.Versions.SkipWhile(one => one.Changes.Types_.All(type => type.Mark == 0)))
+            version.HasUnmarkedValues = true;
+    }
+
     private void Append(string fingerprint)
     {
         var set = applicant.Build.Clone();
         if (own == 0)
         {
+            StoredForms.Assign(set, []);
             NoteDefaults(ShapeIndex.Of(set), []);
             next.Append(fingerprint, set, last: null);
             return;
@@ -86,9 +113,10 @@ internal sealed class ShapeAdmission
                 set.Types_[index] = EnumNumbers.Assign(type, history ?? TypeHistory.ByName(type, earlier));
         }
         NoteDefaults(ShapeIndex.Of(set), histories);
+        StoredForms.Assign(set, earlier);
         next.Append(fingerprint, set, earlier[^1]);
-        var lastRun = record.Running.LastOrDefault(defaultValue: own - 1);
-        next.Versions[own].RolledBack = (uint)(own - 1 - lastRun);
+        next.Versions[own].Upgrades = rank < own ? (uint)rank + 1 : 0;
+        next.Versions[own].RolledBack = (uint)(own - 1 - LastRun);
         if (set.Types_.All(type => type.Formers.Count == 0))
             return;
         foreach (var (version, shapes) in next.Versions.Zip(earlier))
@@ -106,11 +134,8 @@ internal sealed class ShapeAdmission
             var history = histories.GetValueOrDefault(owner.Name);
             foreach (var member in owner.Data.Where(one => shapes.HasEnum(one) || history?.Explains(one.Name) == true))
             {
-                member.DefaultJson = applicant.FindDefault?.Invoke(owner, member) ?? "";
-                var declared = shapes[member.Type];
-                var type = declared.Kind == TypeKind.Nullable ? shapes[declared.Element] : declared;
-                if (type.IsNumbered && long.TryParse(member.DefaultJson, CultureInfo.InvariantCulture, out var number))
-                    member.DefaultJson = new EnumNumbers(type).ToStored(number).ToString(CultureInfo.InvariantCulture);
+                var json = applicant.FindDefault?.Invoke(owner, member);
+                member.DefaultJson = json is null ? "" : StoredDefaults.Of(json, shapes[member.Type], shapes);
             }
         }
     }
@@ -121,12 +146,17 @@ internal sealed class ShapeAdmission
         List<ShapeChange> changes = [];
         foreach (var other in Enumerable.Range(0, versions.Count).Reverse().Where(index => index != own))
         {
-            var accepted = FindAccepted(since: Math.Min(other, own));
+            var accepted = FindAccepted(since: Math.Min(other, rank));
             var found = CompareWith(other).Where(change => !accepted.Contains(change.Id));
             changes.AddRange(found.Where(change => !change.Place.IsTransient || running.Contains(other))
                 .Select(change => change with { IsOfRollout = change.IsOfRollout || change.Place.IsTransient }));
-            if (IsNew && IsPredecessor(other))
+            if (rank == record.Versions.Count && IsPredecessor(other))
                 changes.AddRange(ChangePolicy.Missing(versions[other], applicant.Build, WasStored));
+        }
+        if (LastRun != own && rank == own)
+        {
+            var accepted = FindAccepted(since: Math.Min(LastRun, own));
+            changes.AddRange(CompareWithLastRun(LastRun).Where(change => !accepted.Contains(change.Id)));
         }
         // What a rollout needs depends on how the lasting changes are fixed.
         if (changes.Exists(change => !change.IsOfRollout))
@@ -151,27 +181,51 @@ internal sealed class ShapeAdmission
 
     private List<ShapeChange> CompareWith(int other)
     {
-        var older = Math.Min(other, own);
-        var newer = Math.Max(other, own);
+        var (older, newer) = other > rank ? (own, other) : (other, own);
+        var isRecorded = rank < record.Versions.Count;
         List<ShapeChange> changes = [];
-        if (IsNew || running.Contains(other))
+        if (!isRecorded || running.Contains(other))
         {
             var comparison = ShapeComparison.Of(versions[older], versions[newer]);
             var forward = ChangePolicy.Forward(comparison, next.Versions[older], place => Follows(older, newer, place));
             // What is stored was checked when the newer version was recorded.
-            var open = forward.Where(change => IsNew || change.Place.IsTransient);
+            var open = forward.Where(change => !isRecorded || change.Place.IsTransient);
             changes.AddRange(own == older ? open.Select(ChangeTexts.BesideNewer) : open);
         }
         if (own == older || running.Contains(other))
         {
             var comparison = ShapeComparison.Of(versions[newer], versions[older]);
             var restrictions = next.Versions[newer].RestrictedTo;
-            if (IsNew && comparison.Differences.Any(difference => difference.IsOfRange))
+            if (IsNew && own == newer && comparison.Differences.Any(difference => difference.IsOfRange))
                 restrictions.Add(older);
-            changes.AddRange(
-                ChangePolicy.Backward(comparison, next.Versions[older], restrictions.Contains(older), own == older));
+            // The older version keeps the members that a migration has added, and those then show the form.
+            if (comparison.Differences.Any(difference => difference.Kind == DifferenceKind.DropsMark))
+                next.Versions[newer].HasUnmarkedValues = true;
+            var isRestricted = restrictions.Contains(own == older ? rank : older);
+            changes.AddRange(ChangePolicy.Backward(comparison, next.Versions[older], isRestricted, own == older));
         }
         return changes;
+    }
+
+    private IEnumerable<ShapeChange> CompareWithLastRun(int last)
+    {
+        if (!IsNew)
+        {
+            var skips = !record.Running.Contains(own) && Lineage(last).Skip(2).Contains(own);
+            return skips ? ChangePolicy.Skipping(ShapeComparison.Of(versions[last], versions[own])) : [];
+        }
+        var earlier = Lineage(last).Skip(1).Select(index => versions[index]);
+        var reused = ReusedNames.Find(versions[own], versions[last], earlier);
+        return applicant.CheckDefault is { } check
+            ? reused.Concat(ChangePolicy.WrongDefaults(ShapeComparison.Of(versions[last], versions[own]), check))
+            : reused;
+    }
+
+    /// <summary>A version, the one that it has replaced, and so on.</summary>
+    private IEnumerable<int> Lineage(int version)
+    {
+        for (long index = version; index >= 0; index -= 1L + next.Versions[(int)index].RolledBack)
+            yield return (int)index;
     }
 
     /// <summary>After a rollback, the version that has run last is not the one that was recorded last.</summary>

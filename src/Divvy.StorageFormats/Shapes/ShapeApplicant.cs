@@ -15,4 +15,7 @@ internal sealed record ShapeApplicant(ShapeSet Build, long Session = 0, string I
 
     /// <summary>Returns the JSON that a member has unless it is set; null: that is not known.</summary>
     public Func<TypeShape, MemberShape, string?>? FindDefault { get; init; }
+
+    /// <summary>Null: the build's code is not at hand.</summary>
+    public DefaultCheck? CheckDefault { get; init; }
 }

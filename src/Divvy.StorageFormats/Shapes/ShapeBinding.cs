@@ -8,6 +8,7 @@ internal sealed class ShapeBinding
     private readonly Dictionary<string, TypeHistory> histories = [];
     private readonly Dictionary<string, TypeShape> enums = [];
     private readonly Dictionary<string, string> conflicts = [];
+    private readonly HashSet<string> accepted = [];
     private readonly HashSet<(string Type, string Member)> migrated = [];
     private readonly List<(string Type, TypeShape Older, ShapeIndex Shapes)> restrictions = [];
 
@@ -19,9 +20,12 @@ internal sealed class ShapeBinding
     {
         versions = record.Unfold();
         IsOfCaller = !isAdmitted;
+        accepted.UnionWith(isAdmitted ? build.Accepted : record.Versions.SelectMany(one => one.Changes.Accepted));
         var own = isAdmitted ? ShapeAdmission.PositionOf(record, ShapeRecord.FingerprintOf(build)) : versions.Count;
         var shapes = ShapeIndex.Of(build);
         histories = TypeHistory.Of(shapes, versions, own);
+        HasHistory = versions.Count > (isAdmitted ? 1 : 0);
+        Forms = StoredForms.Of(shapes, record, versions, own);
         foreach (var type in build.Types_.Where(type => type.IsNumbered))
             enums[type.Name] = isAdmitted ? versions[own][type.Name] : Numbered(type);
         migrated.UnionWith(
@@ -45,18 +49,28 @@ internal sealed class ShapeBinding
             select (pair.Written.Name, pair.Read, versions[older]));
     }
 
-    /// <summary>For a build that has no record, or is its only version.</summary>
+    /// <summary>For a build that has no record, or is its only version and declares nothing.</summary>
     public static ShapeBinding None { get; } = new();
 
     /// <summary>The build is not recorded, so it must not send a member of an enum that has no recorded number.
     /// </summary>
     public bool IsOfCaller { get; }
 
+    /// <summary>Whether the record has other versions, which tell a removed member from a renamed one.</summary>
+    public bool HasHistory { get; }
+
+    public StoredForms Forms { get; } = StoredForms.None;
+
     /// <param name="build">The build.</param>
     /// <param name="record">The record.</param>
     /// <param name="isAdmitted">The record admits the build. Otherwise, the process only calls the instances.</param>
     public static ShapeBinding Of(ShapeSet build, ShapeRecord record, bool isAdmitted) =>
-        record.Versions.Count <= (isAdmitted ? 1 : 0) ? None : new(build, record, isAdmitted);
+        record.Versions.Count <= (isAdmitted && build is { WritesMarks: false, Accepted: [] } ? 1 : 0)
+            ? None
+            : new(build, record, isAdmitted);
+
+    /// <summary>Whether the application has declared <c>AcceptChange</c> with an identifier.</summary>
+    public bool Accepts(string id) => accepted.Contains(id);
 
     /// <summary>Null: no other version has stored the type.</summary>
     public TypeHistory? HistoryOf(string type) => histories.GetValueOrDefault(type);
@@ -77,14 +91,32 @@ internal sealed class ShapeBinding
         where type.Find(member.Name) is null && !type.HasRemoved(member.Name)
         select member.Name;
 
-    /// <summary>The enum members of a type whose default has changed, with the stored JSON of their first one. A value
-    /// that is older than such a member keeps the meaning that it had.</summary>
-    public IEnumerable<(string Member, string Json)> FormerDefaultsOf(string type) =>
-        from member in admitted?.Types.GetValueOrDefault(type)?.Data ?? []
-        where member is { DefaultJson: not "", IsOmissible: false } && admitted!.HasEnum(member)
-        let first = HistoryOf(type)?.FirstDefaultOf(member.Name) ?? "null"
-        where first is not "null" && first != member.DefaultJson && first[0] == '"' == (member.DefaultJson[0] == '"')
-        select (member.Name, first);
+    /// <summary>The members of a type whose enums or migration have changed their default, with the stored JSON of
+    /// their first one. A value that is older than such a member keeps the meaning that it had.</summary>
+    public IEnumerable<(string Member, string Json, bool NeedsMigration)> FormerDefaultsOf(string type)
+    {
+        foreach (var member in admitted?.Types.GetValueOrDefault(type)?.Data ?? [])
+        {
+            if (HistoryOf(type)?.FirstWithDefaultOf(member.Name) is not { } owner
+                || owner.Find(member.Name) is not { DefaultJson: not "null" and var json } first)
+                continue;
+            var recorded = versions.First(version => owner.Equals(version.Types.GetValueOrDefault(owner.Name)));
+            var parts = admitted!.Reach([member.Type]).ToList();
+            if (parts.Exists(part => part.Formers.Count > 0) && !recorded.Reach([first.Type]).Any(HasMigration))
+                yield return (member.Name, json, true);
+            else if (HasOtherDefault(member, json) && (admitted.HasEnum(member) || HasOnlyNestedEnums(parts)))
+                yield return (member.Name, json, false);
+        }
+
+        static bool HasMigration(TypeShape part) => part.Formers.Count > 0 || part.Mark != 0;
+
+        static bool HasOnlyNestedEnums(List<TypeShape> parts) =>
+            parts.Exists(part => part.IsNumbered) && !parts.Exists(HasMigration);
+
+        static bool HasOtherDefault(MemberShape member, string json) =>
+            member is { DefaultJson: not "", IsOmissible: false }
+            && json != member.DefaultJson && json[0] == '"' == (member.DefaultJson[0] == '"');
+    }
 
     /// <summary>Why a caller must not use a place; null: it may.</summary>
     public string? FindConflict(PlaceKind kind, string owner, string name) =>

@@ -15,6 +15,9 @@ internal sealed class ShapeComparison
     private readonly bool usesMigrations;
     private readonly OrderedDictionary<(string, string), TypePair> pairs = [];
 
+    /// <summary>The uses of types that have a migration.</summary>
+    private readonly List<(TypeUse Use, Site At)> converted = [];
+
     private ShapeComparison(ShapeIndex writer, ShapeIndex reader, bool usesMigrations)
     {
         this.writer = writer;
@@ -27,6 +30,9 @@ internal sealed class ShapeComparison
 
     /// <summary>The classes, structs and enums.</summary>
     public IEnumerable<TypePair> Pairs => pairs.Values;
+
+    /// <summary>Every position that both have.</summary>
+    public List<TypeUse> Uses { get; } = [];
 
     public IEnumerable<Difference> Differences =>
         Places.Select(place => place.Root).Concat(Pairs).SelectMany(pair => pair.Differences);
@@ -44,8 +50,14 @@ internal sealed class ShapeComparison
                 comparison.Places.Add((written, comparison.ComparePlace(written, read)));
         }
         comparison.ComparePairs();
+        comparison.CompareUses();
         return comparison;
     }
+
+    /// <summary>Whether the reader would copy a member that it lacks without the marks in it.</summary>
+    public bool LosesMarks(Difference lost) =>
+        lost.Read.HasExtensionData && lost.Written.Find(lost.Member) is { } member
+        && writer.Reach([member.Type]).Any(type => type is { Mark: not 0 } or { Formers.Count: > 0, WrittenAs: "" });
 
     private TypePair ComparePlace(Place written, Place read)
     {
@@ -94,31 +106,104 @@ internal sealed class ShapeComparison
         }
     }
 
+    /// <summary>Only a position and a mark tell what has written a value with a converter.</summary>
+    private void CompareUses()
+    {
+        var alike = converted.GroupBy(one => (one.Use.Read.Name, one.Use.Position, one.Use.Written.Mark));
+        foreach (var same in alike.Where(same => same.DistinctBy(one => one.Use.Source.Name).Count() > 1))
+        {
+            if (!same.Any(one => one.Use.Source.Kind == TypeKind.Opaque))
+                continue;
+            foreach (var (use, at) in same.Where(one => one.Use.Source != one.Use.Read))
+                at.Add(DifferenceKind.UnusedMigration, use.Source, use.Read);
+        }
+    }
+
     private void Compare(string writtenName, string readName, Site at)
     {
         var written = writer.Written(writtenName);
         var read = reader[readName];
-        var value = written.Kind == TypeKind.Nullable ? writer.Written(written.Element) : written;
-        var chosen = Choose(value, read, at);
-        if (chosen.Kind == TypeKind.Nullable)
-            chosen = Choose(value, reader[chosen.Element], at);
-        var direct = read.Kind == TypeKind.Nullable ? read.Element : read.Name;
+        var value = written.IsNullable ? writer.Written(written.Element) : written;
+        var chosen = Choose(value, read, writer[writtenName], at);
+        var target = read;
+        if (chosen.IsNullable)
+        {
+            Use(value, read, chosen);
+            target = reader[chosen.Element];
+            chosen = Choose(value, target, written.IsNullable ? writer[written.Element] : writer[writtenName], at);
+        }
+        var direct = read.IsNullable ? read.Element : read.Name;
         var isConverted = chosen.Name != direct || chosen.WrittenAs is not "";
+        var before = (Differences: at.Pair.Differences.Count, Parts: at.Pair.Parts.Count);
         CompareValues(value, chosen, isConverted ? at with { IsConverted = true } : at);
+        var own = Use(value, target, chosen).Pair;
+        own.Differences.AddRange(at.Pair.Differences.Skip(before.Differences));
+        own.Parts.AddRange(at.Pair.Parts.Skip(before.Parts));
+        if (chosen == target && IsSourceOf(value, chosen))
+            at.Add(DifferenceKind.DropsMark, value, chosen);
+        if (written.IsNullable && !read.IsNullable && value.IsNeverNullByRule && chosen.IsNeverNullByRule)
+            at.Add(DifferenceKind.Narrower, written, read);
         var losesNull = !written.IsNeverNull && read.IsNeverNull && value.Kind == chosen.Kind;
         if (losesNull && !(usesMigrations && reader.FormersOf(read).Exists(former => !former.IsNeverNull)))
             at.Add(DifferenceKind.Narrower, written, read);
+
+        TypeUse Use(TypeShape stored, TypeShape type, TypeShape source)
+        {
+            Uses.Add(new(at.Position, stored, type, source, written.IsNeverNull && writer[writtenName].IsNeverNull));
+            if (type.Formers.Count > 0)
+                converted.Add((Uses[^1], at));
+            return Uses[^1];
+        }
     }
 
     /// <summary>The reader's type, or the source type of the migration that the writer's values get.</summary>
-    private TypeShape Choose(TypeShape written, TypeShape read, Site at)
+    /// <param name="written">The type as which the values are stored.</param>
+    /// <param name="read">The reader's type.</param>
+    /// <param name="declared">The writer's type, which has its migrations.</param>
+    /// <param name="at">Where they are.</param>
+    private TypeShape Choose(TypeShape written, TypeShape read, TypeShape declared, Site at)
     {
         if (!usesMigrations || read.Formers.Count == 0)
             return read;
+        var formers = reader.FormersOf(read);
+        var alike = formers.FindAll(former => AreAlike(written, former));
+        var meant = alike.Find(former => former.Text == written.Text) ?? alike.FirstOrDefault();
+        var precedesMigration = declared is { Formers.Count: 0, Mark: 0 } && writer.HasRules;
+        if (alike.Count > 1 && meant!.Text != written.Text && precedesMigration)
+            at.Add(DifferenceKind.UnusedMigration, alike[1], meant);
+        var isUnchanged = AreAlike(written, read);
+        if (isUnchanged && meant is null && read.WrittenAs is not "" && precedesMigration)
+            at.Add(DifferenceKind.RevertsStored, reader[read.WrittenAs], read);
+        if (isUnchanged && meant is not null && precedesMigration)
+        {
+            at.Add(DifferenceKind.UnusedMigration, meant, read);
+            return meant;
+        }
+        if (isUnchanged)
+            return read;
+        if (read.Kind == TypeKind.Opaque || written.Kind == TypeKind.Opaque)
+            return meant ?? ChooseByName(written, read, formers, isMigrating: declared.Formers.Count > 0);
         var chosen = ShapeFit.Choose(ShapeSample.Of(written, writer), read, reader);
-        if (reader.FormersOf(read).Find(former => AreAlike(written, former)) is { } meant && !AreAlike(written, chosen))
+        if (meant is not null && chosen != read)
+            return meant;
+        if (meant is not null)
             at.Add(DifferenceKind.SkipsMigration, meant, read);
         return chosen;
+    }
+
+    /// <summary>Whether the writer would pass a value of the reader's type through a migration.</summary>
+    private bool IsSourceOf(TypeShape written, TypeShape read) => usesMigrations
+        && written is { Kind: TypeKind.Object, Formers.Count: > 0 } && read is { Kind: TypeKind.Object, WrittenAs: "" }
+        && ShapeFit.Choose(ShapeSample.Of(read, reader), written, writer) != written && !AreAlike(written, read);
+
+    /// <summary>No sample shows what a converter reads or writes.</summary>
+    private static TypeShape ChooseByName(TypeShape written, TypeShape read, List<TypeShape> formers, bool isMigrating)
+    {
+        if (written.Text == read.Text && isMigrating)
+            return read;
+        return formers.Find(former => former.Text == written.Text)
+            ?? formers.Find(former => former.Kind == written.Kind && former.Kind != TypeKind.Opaque)
+            ?? formers.Find(former => former.Kind == TypeKind.Any) ?? read;
     }
 
     private bool AreAlike(TypeShape written, TypeShape read) =>
@@ -138,15 +223,26 @@ internal sealed class ShapeComparison
         var isRaw = read.Kind is TypeKind.Any or TypeKind.Opaque or TypeKind.Names;
         if (isRaw && writer.Reach([written.Name]).FirstOrDefault(IsRenumbered) is { } renumbered)
             at.Add(DifferenceKind.RawNumbers, renumbered, read);
+        if (read.Kind == TypeKind.Any)
+            CompareWithJson(written, read, at);
         if (read.Kind == TypeKind.Any || at.Nesting > MaxNesting)
             return;
         if (ScalarDifference(written, read) is { } kind)
             at.Add(kind, written, read);
         if (written.Kind != read.Kind)
             return;
+        if (written.Kind == TypeKind.Opaque)
+            CompareOpaque(written, read, at);
+        if (written.Kind is TypeKind.Names or TypeKind.Flags or TypeKind.Dictionary)
+            CompareForms(written.WrittenBy, read.WrittenBy, written, read, at);
+        // A migration decides for itself which elements of a set become equal.
+        var isMigratedSet = written is { Kind: TypeKind.List, Form: TypeShape.Set }
+            && writer[written.Element].Formers.Count + reader[read.Element].Formers.Count > 0;
+        if (written.Kind != TypeKind.Object && !isMigratedSet)
+            CompareRules(written.Rules, read.Rules, written, read, at);
         var inside = at with { Nesting = at.Nesting + 1 };
         if (written.Kind == TypeKind.Dictionary)
-            CompareValues(writer[written.Key], reader[read.Key], inside);
+            CompareKeys(writer[written.Key], reader[read.Key], inside with { IsOfKey = true });
         if (written.Kind is TypeKind.List or TypeKind.Dictionary)
             Compare(written.Element, read.Element, inside);
         if (written.Kind is not (TypeKind.Object or TypeKind.Enum or TypeKind.Flags or TypeKind.Names))
@@ -155,6 +251,45 @@ internal sealed class ShapeComparison
         var pair = pairs[(written.Name, read.Name)];
         pair.IsConverted |= at.IsConverted;
         at.Pair.Parts.Add(pair);
+    }
+
+    private void CompareKeys(TypeShape written, TypeShape read, Site at)
+    {
+        var isMigrated = usesMigrations && writer.HasRules && written.Formers.Count == 0
+            && reader.FormersOf(read).Exists(former => AreAlike(written, former));
+        if (isMigrated)
+            at.Add(DifferenceKind.MigratedKey, written, read);
+        else
+            CompareValues(written, read, at);
+    }
+
+    /// <summary>The reader gets the JSON as it is, so no migration runs inside it.</summary>
+    private void CompareWithJson(TypeShape written, TypeShape read, Site at)
+    {
+        CompareRules(written.Rules, read.Rules, written, read, at);
+        var inner = writer.Reach(written.Parts.Except(written.Formers)).Where(type => type.Name != written.Name);
+        if (writer.HasRules && inner.FirstOrDefault(type => type is { Formers.Count: > 0, WrittenAs: "" }) is { } both)
+            at.Add(DifferenceKind.RawMarks, both, read);
+    }
+
+    private void CompareOpaque(TypeShape written, TypeShape read, Site at)
+    {
+        if (written.Text != read.Text)
+            at.Add(new(DifferenceKind.OtherType, "", written, read) { IsOfReleasedWriter = !writer.HasRules });
+        else
+            CompareForms(written.WrittenBy, read.WrittenBy, written, read, at);
+    }
+
+    private void CompareForms(string writtenBy, string readBy, TypeShape written, TypeShape read, Site at)
+    {
+        if (writtenBy != readBy && writer.HasRules && reader.HasRules)
+            at.Add(new(DifferenceKind.OtherForm, "", written, read) { Details = (writtenBy, readBy) });
+    }
+
+    private void CompareRules(IList<string> known, IList<string> rules, TypeShape written, TypeShape read, Site at)
+    {
+        foreach (var rule in writer.HasRules && rules.Count > 0 ? rules.Except(known) : [])
+            at.Add(new(DifferenceKind.GainedRule, "", written, read) { Details = ("", rule) });
     }
 
     private bool IsRenumbered(TypeShape written) => written.IsNumbered
@@ -176,6 +311,13 @@ internal sealed class ShapeComparison
     {
         Compare(written.Type, read.Type, at);
         CompareTuples(written.TupleNames, read.TupleNames, at);
+        var types = (Written: writer[written.Type], Read: reader[read.Type]);
+        if (KindIn(writer, types.Written) == KindIn(reader, types.Read))
+            CompareForms(written.WrittenBy, read.WrittenBy, types.Written, types.Read, at);
+        CompareRules(written.Rules, read.Rules, types.Written, types.Read, at);
+
+        static TypeKind KindIn(ShapeIndex shapes, TypeShape type) =>
+            type.IsNullable ? shapes[type.Element].Kind : type.Kind;
     }
 
     /// <summary>What differs between two types, apart from their members and elements.</summary>
@@ -201,6 +343,8 @@ internal sealed class ShapeComparison
     {
         if (written.Form is not TypeShape.Abstract)
             CompareMembers(written, read, at);
+        CompareRules(written.Rules, read.Rules, written, read, at);
+        CompareForms(written.WrittenBy, read.WrittenBy, written, read, at);
         if (written.Derived.Count > 0 && written.Discriminator != read.Discriminator)
             at.Add(DifferenceKind.OtherType, written, read);
         foreach (var derived in written.Derived)
@@ -213,7 +357,8 @@ internal sealed class ShapeComparison
             }
             if (reader[same.Type].Text != name && read.Derived.Any(other => reader[other.Type].Text == name))
                 at.Add(DifferenceKind.MovedDerived, writer[derived.Type], reader[same.Type], derived.Name);
-            Compare(derived.Type, same.Type, at);
+            CompareForms(derived.WrittenBy, same.WrittenBy, written, read, at);
+            Compare(derived.Type, same.Type, at with { Position = new(read.Name, derived.Name) });
         }
     }
 
@@ -230,9 +375,14 @@ internal sealed class ShapeComparison
                 continue;
             }
             found.Add(same.Name);
-            if (IsUnchangedScalar(member.Type, same.Type))
+            if (member.Equals(same) && IsUnchangedScalar(member.Type, same.Type))
                 continue;
-            CompareMember(member, same, at with { Subject = $"{at.Subject}.{same.Name}" });
+            // The members of an exception are serialized one by one.
+            var position = at.Owner is null ? default : new Position(read.Name, same.Name);
+            var inner = at with { Subject = $"{at.Subject}.{same.Name}", Position = position };
+            CompareMember(member, same, inner);
+            if (!member.IsComputed && HasSwappedType(member, written, read))
+                inner.Add(DifferenceKind.OtherType, writer[member.Type], reader[same.Type]);
             if (member.IsOmissible && ZeroOf(writer[member.Type]) != ZeroOf(reader[same.Type]))
                 at.Add(DifferenceKind.OtherZero, written, read, member.Name);
         }
@@ -241,6 +391,18 @@ internal sealed class ShapeComparison
             var kind = member.IsRequired ? DifferenceKind.GainedRequired : DifferenceKind.GainedMember;
             at.Add(kind, written, read, member.Name);
         }
+    }
+
+    /// <summary>Two members that exchange their classes, as in <c>OneOf&lt;B, A&gt;</c>, have not renamed them.
+    /// </summary>
+    private bool HasSwappedType(MemberShape member, TypeShape written, TypeShape read)
+    {
+        var (before, now) = TypesOf(member);
+        return writer.HasRules && before.Text != now.Text && now is { Kind: TypeKind.Object, Formers.Count: 0 }
+            && written.Data.Select(TypesOf).Any(one => one.Before.Text == now.Text && one.Now.Text == before.Text);
+
+        (TypeShape Before, TypeShape Now) TypesOf(MemberShape one) =>
+            (writer[one.Type], read.Find(one.Name) is { IsComputed: false } same ? reader[same.Type] : nothing);
     }
 
     /// <summary>That holds for most members, in each of many versions.</summary>
@@ -270,7 +432,7 @@ internal sealed class ShapeComparison
             at.Add(DifferenceKind.GainedRequired, written, read, gained.Name);
     }
 
-    private static void CompareEnum(TypeShape written, TypeShape read, Site at)
+    private void CompareEnum(TypeShape written, TypeShape read, Site at)
     {
         foreach (var member in written.Members)
         {
@@ -279,10 +441,15 @@ internal sealed class ShapeComparison
             {
                 if (read.IsNumbered && same.Stored != member.Stored && !written.IsAlias(member))
                     at.Add(DifferenceKind.OtherNumber, written, read, member.Name);
+                var named = at with { Subject = $"{at.Subject}.{same.Name}" };
+                CompareRules(member.Rules, same.Rules, written, read, named);
+                if (!same.Reads(member.Spelling))
+                    CompareForms(member.Spelling, same.Spelling, written, read, named);
             }
             else if (!read.IsNumbered)
             {
-                at.Add(DifferenceKind.LostName, written, read, member.Name);
+                if (!read.Members.Any(one => (one.IsExact || member.IsExact) && one.Reads(member.Spelling)))
+                    at.Add(DifferenceKind.LostName, written, read, member.Name);
             }
             else if (!read.HasRemoved(member.Name) && aliases.All(alias => read.Find(alias.Name) is null))
             {
@@ -297,7 +464,15 @@ internal sealed class ShapeComparison
         /// <inheritdoc cref="TypePair.IsConverted"/>
         public bool IsConverted { get; init; }
 
+        public Position Position { get; init; }
+
+        /// <inheritdoc cref="Difference.IsOfKey"/>
+        public bool IsOfKey { get; init; }
+
         public void Add(DifferenceKind kind, TypeShape written, TypeShape read, string member = "") =>
-            Pair.Differences.Add(new(kind, Subject, written, read, member) { Owner = Owner });
+            Add(new(kind, Subject, written, read, member));
+
+        public void Add(Difference difference) =>
+            Pair.Differences.Add(difference with { Subject = Subject, Owner = Owner, IsOfKey = IsOfKey });
     }
 }

@@ -11,7 +11,11 @@ internal static class ShapeFile
     /// <summary>Follows the namespace in the name of a file.</summary>
     public const string Suffix = ".shapes.json";
 
-    private const int Version = 1;
+    private const int Version = 2;
+
+    /// <summary>Version 0.4.0 has written it, without rules.</summary>
+    private const int FirstVersion = 1;
+
     private const string VersionName = "version";
     private const string EarlierName = "beforeMigrations";
 
@@ -45,12 +49,12 @@ internal static class ShapeFile
             if (JsonNode.Parse(text, documentOptions: reading) is not JsonObject json
                 || json[VersionName] is not { } version)
                 throw Damaged($"It is not a JSON object with a \"{VersionName}\".");
-            if ((int)version != Version)
+            if ((int)version is not (Version or FirstVersion))
                 throw Damaged($"It has version {version}, and this release of Divvy reads version {Version}.");
             List<ShapeSet> earlier = [.. json[EarlierName]?.AsArray().Select(FromJson) ?? []];
             json.Remove(VersionName);
             json.Remove(EarlierName);
-            return new(FromJson(json), earlier);
+            return new(FromJson(json), earlier) { HasRules = (int)version != FirstVersion };
         }
         catch (Exception failure) when (failure
             is JsonException or IOException or InvalidOperationException or FormatException or ArgumentException)

@@ -3,8 +3,8 @@ using System.Text.Json;
 namespace Divvy.StorageFormats.Shapes;
 
 /// <summary>Measures how a value fits a type, at any depth, and so decides which migration it needs.</summary>
-/// <remarks>Stored values do not name their version. Before a version is admitted, <see cref="ShapeComparison"/> runs
-/// the same decision on a sample of each recorded shape, and checks that the chosen type reads it correctly.</remarks>
+/// <remarks>Only values of earlier releases need that, which have no <see cref="Marks"/>. <see cref="ShapeComparison"/>
+/// also uses it to pair a recorded shape with a source type, and then checks that pair.</remarks>
 internal sealed class ShapeFit
 {
     private readonly ShapeIndex shapes;
@@ -29,6 +29,28 @@ internal sealed class ShapeFit
     /// <summary>Returns the type itself, or the source type of the migration that the value needs.</summary>
     public static TypeShape Choose(JsonElement json, TypeShape type, ShapeIndex shapes) =>
         type.Formers.Count == 0 ? type : new ShapeFit(shapes, checksRange: false).FindBest(json, type, "").Type;
+
+    /// <summary>Returns those of some types that a value fits best. Only reading it can tell them apart.</summary>
+    public static List<TypeShape> Narrow(JsonElement json, List<TypeShape> types, ShapeIndex shapes)
+    {
+        if (types.Count <= 1)
+            return types;
+        var measure = new ShapeFit(shapes, checksRange: false);
+        var fits = types.Where(type => type.Kind is not (TypeKind.Any or TypeKind.Opaque))
+            .Select(type => (Type: type, Fit: measure.Measure(json, type, ""))).ToList();
+        var best = fits.Where(one => one.Fit.misfit is null && !(one.Fit.IsOfAnotherType && one.Fit.matches == 0))
+            .Where(one => !fits.Exists(other => other.Fit.IsBetterThan(one.Fit) && !one.Fit.IsBetterThan(other.Fit)))
+            .ToList();
+        var hasAny = types.Exists(one => one.Kind == TypeKind.Any);
+        var takesRest = hasAny && best.TrueForAll(one => one.Fit.IsOfAnotherType);
+        var left = types.FindAll(type => type.Kind switch
+        {
+            TypeKind.Opaque => true,
+            TypeKind.Any => takesRest,
+            _ => !takesRest && best.Exists(one => one.Type == type),
+        });
+        return left.Count > 0 ? left : types[..1];
+    }
 
     /// <summary>Returns the path of a part that is outside the range of its type; null: there is none.</summary>
     public static string? FindOutOfRange(JsonElement json, TypeShape type, ShapeIndex shapes) =>
@@ -61,7 +83,7 @@ internal sealed class ShapeFit
     private ShapeFit Measure(JsonElement json, TypeShape type, string path)
     {
         var fit = new ShapeFit(shapes, checksRange);
-        var hasValue = type.Kind == TypeKind.Nullable && json.ValueKind != JsonValueKind.Null;
+        var hasValue = type.IsNullable && json.ValueKind != JsonValueKind.Null;
         fit.AddAs(json, hasValue ? shapes[type.Element] : type, path);
         return fit;
     }
@@ -69,7 +91,7 @@ internal sealed class ShapeFit
     private void Add(JsonElement json, string typeName, string path)
     {
         var type = shapes[typeName];
-        if (type is { Kind: TypeKind.Nullable, Formers.Count: 0 } && json.ValueKind != JsonValueKind.Null)
+        if (type is { IsNullable: true, Formers.Count: 0 } && json.ValueKind != JsonValueKind.Null)
             type = shapes[type.Element];
         if (type.Formers.Count == 0)
         {
@@ -131,8 +153,9 @@ internal sealed class ShapeFit
             misfit ??= path;
     }
 
-    private static bool HasKindOf(JsonElement json, TypeShape type) => (json.ValueKind, type.Kind) switch
+    private bool HasKindOf(JsonElement json, TypeShape type) => (json.ValueKind, type.Kind) switch
     {
+        (JsonValueKind.Null, _) when checksRange && type.IsNeverNullByRule => false,
         (_, TypeKind.Any or TypeKind.Opaque) => true,
         (JsonValueKind.Null, _) => !type.IsNeverNull,
         (JsonValueKind.True or JsonValueKind.False, TypeKind.Boolean) => true,

@@ -3,9 +3,9 @@ using Google.Protobuf;
 namespace Divvy.StorageFormats.Shapes;
 
 /// <summary>Decides under which record the values of an export and those of its target can live together.</summary>
-/// <remarks>A record covers another if it has all its versions, with the same numbers for their enums. The target keeps
-/// its record if that covers the export's. Otherwise it takes the export's, to which the running build is admitted like
-/// a new one. If the result does not cover the target's record, the target must have no values.</remarks>
+/// <remarks>A record covers another if it has all its versions, with the same numbers for their enums and marks. The
+/// target keeps its record if that covers the export's. Otherwise it takes the export's, to which the running build is
+/// admitted like a new one. If the result does not cover the target's record, the target must have no values.</remarks>
 internal static class ShapeImport
 {
     private const long NoSession = -1;
@@ -16,15 +16,20 @@ internal static class ShapeImport
         var detached = record.Clone();
         detached.Sessions.Clear();
         detached.OlderReleaseUntilMs = 0;
+        var writesMarks = record.Sessions.All(one => one.WritesMarks);
         foreach (var version in record.Running)
-            detached.Sessions.Add(new AdmittedSession { Session = NoSession, Version = version });
+        {
+            detached.Sessions.Add(
+                new AdmittedSession { Session = NoSession, Version = version, WritesMarks = writesMarks });
+        }
         return detached;
     }
 
-    /// <summary>An enum that some version stores with other numbers than its code has; null: there is none.</summary>
+    /// <summary>A type whose values only the record explains, because it has a mark, or is an enum that is stored with
+    /// other numbers than its code has. Null: there is none.</summary>
     public static TypeShape? FindRenumbered(ShapeRecord record) => record.Versions
         .SelectMany(version => version.Changes.Types_)
-        .FirstOrDefault(type => type.Members.Any(member => member.HasStoredNumber));
+        .FirstOrDefault(type => type.Mark != 0 || type.Members.Any(member => member.HasStoredNumber));
 
     /// <summary>False: the value has none of the application's types, like those that a namespace with jobs,
     /// projections or sources stores when it starts.</summary>
@@ -56,6 +61,8 @@ internal static class ShapeImport
     /// <exception cref="InvalidOperationException">An enum has no number left for a new member.</exception>
     public static ImportVerdict Decide(ShapeRecord target, ShapeRecord exported, ShapeApplicant instance)
     {
+        if (FindUnmigrated(target, exported, instance.Build) is { } type)
+            return new(target, $"The export is older than a migration of {type.Text}. Restore that migration first.");
         var isCovered = Covers(target, NumbersOf(exported));
         var joint = Detach(isCovered ? target : exported);
         LiftRestrictions(joint, isCovered ? exported : target);
@@ -77,6 +84,18 @@ internal static class ShapeImport
         return new(next) { NeedsEmptyTarget = !Covers(next, NumbersOf(target)) };
     }
 
+    /// <summary>A type whose migration the build has removed, although the export was written before it. The build has
+    /// accepted that for the values of the target alone.</summary>
+    private static TypeShape? FindUnmigrated(ShapeRecord target, ShapeRecord exported, ShapeSet build)
+    {
+        var own = ShapeAdmission.PositionOf(target, ShapeRecord.FingerprintOf(build));
+        if (own == target.Versions.Count || exported.Versions.Count == 0)
+            return null;
+        var last = exported.Running.LastOrDefault(defaultValue: exported.Versions.Count - 1);
+        return ShapeComparison.Of(exported.Unfold()[last], target.Unfold()[own]).Uses
+            .Find(use => use is { Written.Mark: 0, Source: { Mark: not 0, Formers.Count: 0 }, IsMisread: true })?.Read;
+    }
+
     private static bool Covers(ShapeRecord record, IEnumerable<(string Fingerprint, string Numbers)> versions) =>
         NumbersOf(record).ToHashSet().IsSupersetOf(versions);
 
@@ -88,7 +107,10 @@ internal static class ShapeImport
                           from member in type.Members
                           where member.HasStoredNumber
                           select FormattableString.Invariant($"{type.Name}.{member.Name}={member.Stored}");
-            yield return (version.Fingerprint, string.Join(' ', numbers.Order(StringComparer.Ordinal)));
+            var marks = from type in shapes.Reach(shapes.Places.Values.Select(place => place.Type))
+                        where type.Mark != 0
+                        select FormattableString.Invariant($"{type.Name}={type.Mark}");
+            yield return (version.Fingerprint, string.Join(' ', numbers.Concat(marks).Order(StringComparer.Ordinal)));
         }
     }
 
@@ -99,6 +121,7 @@ internal static class ShapeImport
         {
             if (other.Versions.FirstOrDefault(one => one.Fingerprint == version.Fingerprint) is not { } same)
                 continue;
+            version.HasUnmarkedValues |= same.HasUnmarkedValues;
             var kept = same.RestrictedTo.Select(older => other.Versions[older].Fingerprint).ToList();
             var lifted = version.RestrictedTo.Where(older => !kept.Contains(record.Versions[older].Fingerprint));
             foreach (var older in lifted.ToList())

@@ -4,6 +4,9 @@ namespace Divvy.StorageFormats.Shapes;
 internal sealed record ShapeIndex(
     IReadOnlyDictionary<string, Place> Places, IReadOnlyDictionary<string, TypeShape> Types)
 {
+    /// <inheritdoc cref="ShapeVersion.HasRules"/>
+    public bool HasRules { get; init; } = true;
+
     public TypeShape this[string type] => Types[type];
 
     public static ShapeIndex Of(ShapeSet set) =>

@@ -17,6 +17,25 @@ internal sealed partial class ShapeRecord
 
     public static string FingerprintOf(ShapeSet set) => Convert.ToHexStringLower(ValueNames.Digest(set.ToByteArray()));
 
+    /// <summary>The fingerprint that the same code has with version 0.4.0, which has described less of it.</summary>
+    public static string ReleasedFingerprintOf(ShapeSet set)
+    {
+        var released = set.Clone();
+        released.WritesMarks = false;
+        foreach (var type in released.Types_)
+        {
+            (type.WrittenBy, type.HasExtensionData) = ("", false);
+            type.Rules.Clear();
+            foreach (var member in type.Members.Concat(type.Derived))
+            {
+                (member.WrittenBy, member.IsExact) = ("", false);
+                member.Rules.Clear();
+            }
+        }
+
+        return FingerprintOf(released);
+    }
+
     /// <summary>Reads what <see cref="Pack"/> has written. No bytes are an empty record.</summary>
     /// <exception cref="InvalidDataException">The bytes are damaged.</exception>
     public static ShapeRecord Unpack(ReadOnlySpan<byte> packed)
@@ -59,7 +78,7 @@ internal sealed partial class ShapeRecord
             places = places.RemoveRange(version.RemovedPlaces)
                 .SetItems(version.Changes.Places.Select(place => KeyValuePair.Create(place.Id, place)));
             types = types.SetItems(version.Changes.Types_.Select(type => KeyValuePair.Create(type.Name, type)));
-            all.Add(new(places, types));
+            all.Add(new(places, types) { HasRules = version.HasRules });
         }
         return all;
     }
@@ -75,7 +94,7 @@ internal sealed partial class ShapeRecord
             Accepted = { set.Accepted },
         };
         var removed = last?.Places.Keys.Except(set.Places.Select(place => place.Id)).Order(StringComparer.Ordinal);
-        Versions.Add(new ShapeVersion { Fingerprint = fingerprint, Changes = changes });
+        Versions.Add(new ShapeVersion { Fingerprint = fingerprint, Changes = changes, HasRules = true });
         Versions[^1].RemovedPlaces.AddRange(removed ?? Enumerable.Empty<string>());
     }
 

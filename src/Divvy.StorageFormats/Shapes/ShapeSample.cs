@@ -21,7 +21,7 @@ internal static class ShapeSample
             TypeKind.Boolean => true,
             TypeKind.Number or TypeKind.Enum or TypeKind.Flags => 1,
             TypeKind.Text or TypeKind.Names => "text",
-            TypeKind.Nullable => Part(type.Element),
+            _ when type.IsNullable => Part(type.Element),
             TypeKind.List => new JsonArray(Part(type.Element)),
             TypeKind.Dictionary => new JsonObject { ["1"] = Part(type.Element) },
             TypeKind.Object when type is { Form: TypeShape.Abstract, Derived: [var first, ..] } => Derived(first),

@@ -12,6 +12,9 @@ internal sealed record ShapeSnapshot(ShapeSet Current, IReadOnlyList<ShapeSet> E
 {
     private const long RunningSession = 1;
 
+    /// <inheritdoc cref="ShapeVersion.HasRules"/>
+    public bool HasRules { get; init; } = true;
+
     /// <summary>The first snapshot. It assumes that the source type of each migration was stored.</summary>
     public static ShapeSnapshot Of(ShapeSet build)
     {
@@ -33,12 +36,17 @@ internal sealed record ShapeSnapshot(ShapeSet Current, IReadOnlyList<ShapeSet> E
     /// <summary>The changes for which a cluster would reject a build.</summary>
     /// <param name="build">The build.</param>
     /// <param name="isRolling">The current version still runs when the build starts.</param>
+    /// <param name="checkDefault">As <see cref="ShapeApplicant.CheckDefault"/>.</param>
     /// <exception cref="InvalidOperationException">An enum has no number left for a new member.</exception>
-    public IReadOnlyList<ShapeChange> FindChanges(ShapeSet build, bool isRolling)
+    public IReadOnlyList<ShapeChange> FindChanges(ShapeSet build, bool isRolling, DefaultCheck? checkDefault = null)
     {
         if (build.Equals(Current))
             return [];
-        var applicant = new ShapeApplicant(build) { LiveSessions = isRolling ? [RunningSession] : [] };
+        var applicant = new ShapeApplicant(build)
+        {
+            LiveSessions = isRolling ? [RunningSession] : [],
+            CheckDefault = checkDefault,
+        };
         return ShapeAdmission.Decide(ToRecord(), applicant).Changes;
     }
 
@@ -89,11 +97,17 @@ internal sealed record ShapeSnapshot(ShapeSet Current, IReadOnlyList<ShapeSet> E
         record.Append(fingerprint: "", numbered, versions.LastOrDefault());
     }
 
+    private static bool HasAnyRule(TypeShape type) => type.WrittenBy is not "" || type.Rules.Count > 0
+        || type.Members.Any(member => member.WrittenBy is not "" || member.Rules.Count > 0);
+
     private ShapeRecord ToRecord()
     {
         var record = new ShapeRecord();
         foreach (var (index, set) in Earlier.Append(Current).Index())
             Append(record, set, index == 0 ? [] : Earlier[index - 1].Accepted);
+        // The file does not say which release has described its earlier sets.
+        foreach (var (index, version) in record.Versions.Index())
+            version.HasRules = HasRules && (index == Earlier.Count || Earlier[index].Types_.Any(HasAnyRule));
         record.Sessions.Add(new AdmittedSession { Session = RunningSession, Version = Earlier.Count });
         return record;
     }

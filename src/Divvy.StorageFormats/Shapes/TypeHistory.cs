@@ -50,19 +50,22 @@ internal sealed class TypeHistory(TypeShape own, IReadOnlyList<TypeShape> earlie
     public bool WasAlias(string member) =>
         All.FirstOrDefault(type => type.Find(member) is not null) is { } last && last.IsAlias(last.Find(member)!);
 
-    /// <summary>The JSON of the default that a member had when it was first recorded; null: that is not known.
-    /// </summary>
-    public string? FirstDefaultOf(string member) =>
-        earlier.Select(type => type.Find(member)?.DefaultJson).LastOrDefault(json => json is not (null or ""));
+    /// <summary>The type with which a member's default was first recorded; null: none was.</summary>
+    public TypeShape? FirstWithDefaultOf(string member) =>
+        earlier.LastOrDefault(type => type.Find(member) is { DefaultJson: not "" });
 
     /// <summary>Whether the record shows why a value has or lacks a member, unlike the type.</summary>
     public bool Explains(string member) =>
         All.Any(type => type.Find(member) is { IsComputed: false } != own.Find(member) is { IsComputed: false });
 
-    /// <summary>Whether a member that the type lacks holds nothing to keep: it was computed, or removed on purpose.
-    /// </summary>
+    /// <summary>Whether a member that the type lacks holds nothing to keep: it was computed, or removed on purpose,
+    /// or is the field behind a property that the type sets itself.</summary>
     public bool IsObsolete(string member)
     {
+        var isTwin = member is ['#', ..] && own.Find(member.TrimStart('#')) is { IsComputed: false } known
+            && later.Any(type => type.Find(member) is not null && type.Find(known.Name) is { IsComputed: false });
+        if (isTwin || (own.HasRemoved(member) && own.Rules.Contains(TypeShape.RejectsUnknown)))
+            return true;
         if (later.Any(type => type.Find(member) is { IsComputed: false }))
             return false;
         var last = earlier.FirstOrDefault(type => type.HasRemoved(member) || type.Find(member)?.IsComputed == false);

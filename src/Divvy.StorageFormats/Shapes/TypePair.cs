@@ -17,12 +17,21 @@ internal sealed class TypePair(TypeShape written, TypeShape read)
     public List<TypePair> Parts { get; } = [];
 
     /// <summary>The differences at any depth.</summary>
-    public List<Difference> Collect()
+    public List<Difference> Collect() => [.. Reach().SelectMany(pair => pair.Differences)];
+
+    public bool Reaches(TypePair part) => Reach().Contains(part);
+
+    /// <summary>The reader's innermost class or struct that has two differences; null: there is none.</summary>
+    public TypeShape? FindContainer(Difference one, Difference other) => Reach()
+        .Where(pair => pair.Read.Kind == TypeKind.Object)
+        .LastOrDefault(pair => pair.Collect() is var all && all.Contains(one) && all.Contains(other))?.Read;
+
+    private List<TypePair> Reach()
     {
         List<TypePair> all = [this];
         HashSet<TypePair> seen = [this];
         for (var index = 0; index < all.Count; index++)
             all.AddRange(all[index].Parts.Where(seen.Add));
-        return [.. all.SelectMany(pair => pair.Differences)];
+        return all;
     }
 }

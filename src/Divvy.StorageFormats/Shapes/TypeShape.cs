@@ -8,12 +8,25 @@ internal sealed partial class TypeShape
     public const string Set = "set";
     public const string Stack = "stack";
     public const string Abstract = "abstract";
+    public const string Converted = " with a converter";
+    public const string RejectsNull = "cannot be null";
+    public const string RejectsUnknown = "rejects unknown members";
 
     /// <summary>Its name without namespaces, as messages show it.</summary>
     public string Text => Qualifiers().Replace(Name, "").Replace('[', '<').Replace(']', '>').Replace("<>", "[]");
 
     /// <summary>Whether it is an enum that is stored as a number.</summary>
     public bool IsNumbered => Kind is TypeKind.Enum or TypeKind.Flags;
+
+    /// <summary>Whether it is an option of F#. That is recorded as a list, and written as its one element or null.
+    /// </summary>
+    public bool IsOption => Kind == TypeKind.List && Options().IsMatch(Name);
+
+    /// <summary>Whether its JSON is null, or else that of its <see cref="Element"/>.</summary>
+    public bool IsNullable => Kind == TypeKind.Nullable || IsOption;
+
+    /// <summary>Whether it is a struct that version 0.4.0 has not recorded as <see cref="IsNeverNull"/>.</summary>
+    public bool IsNeverNullByRule => Rules.Contains(RejectsNull);
 
     /// <summary>The members that are written and read back.</summary>
     public IEnumerable<MemberShape> Data => Members.Where(member => !member.IsComputed);
@@ -51,4 +64,7 @@ internal sealed partial class TypeShape
 
     [GeneratedRegex(@"\w+[.+:]|`\d+")]
     private static partial Regex Qualifiers();
+
+    [GeneratedRegex(@"^(call:)?Microsoft\.FSharp\.Core\.FSharp(Value)?Option`1")]
+    private static partial Regex Options();
 }

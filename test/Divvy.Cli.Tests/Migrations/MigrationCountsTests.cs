@@ -100,7 +100,7 @@ public sealed class MigrationCountsTests
         ]);
         declared.Use(ShapeAdmission.Decide(new(), declared.ApplicantOf(1, "")).Record);
         var shapes = ShapeIndex.Of(declared.Build);
-        var counts = new MigrationCounts(shapes);
+        var counts = new MigrationCounts(shapes, StoredForms.None);
         counts.Add(name, bytes);
         return MigrationReport.Of("shop", shapes, counts);
     }

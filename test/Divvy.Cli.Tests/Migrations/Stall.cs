@@ -41,5 +41,20 @@ public sealed class LaterStall : Entity<StallState<EuroPrice>, EuroPrice>
         await GetList<EuroPrice>("sold").ClearAsync();
     }
 
+    public async Task Add()
+    {
+        State.Prices.Add(new(1));
+        await GetList<EuroPrice>("offers").AddAsync(new(1));
+    }
+
+    [ReadOnly]
+    public async Task<decimal> Sum()
+    {
+        var sum = State.Prices.Sum(price => price.Euros);
+        await foreach (var offer in GetList<EuroPrice>("offers"))
+            sum += offer.Value.Euros;
+        return sum;
+    }
+
     public EuroPrice Reprice(string reason, EuroPrice price) => State.Prices[reason.Length % 2] = price;
 }

@@ -14,7 +14,7 @@ public sealed class ShapeFileTests
     [Fact]
     public void Write_GivesEachPlaceAndMemberALine() => ShapeFile.Write(Of<MidpointRounding>()).ShouldStartWith("""
         {
-          "version": 1,
+          "version": 2,
           "places": [
             { "kind": "State", "owner": "Cart", "type": "System.MidpointRounding" }
           ],
@@ -27,7 +27,7 @@ public sealed class ShapeFileTests
     [Theory]
     [InlineData("", "JSON")]
     [InlineData("{}", "version")]
-    [InlineData("{'version':2}", "has version 2")]
+    [InlineData("{'version':3}", "has version 3")]
     [InlineData("{\n<<<<<<< HEAD\n}", "Line 2 is the marker of a merge conflict")]
     [InlineData("{'version':1,'types':[],'types':[]}", "types")]
     [InlineData("{'version':1,'plaecs':[]}", "plaecs")]

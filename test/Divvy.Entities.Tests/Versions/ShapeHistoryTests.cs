@@ -127,9 +127,9 @@ public sealed class ShapeHistoryTests
 
         var third = Join<Euros>(OneWay);
 
-        third.Rewrite(old).ShouldBe("""{"amount":1.5}""");
+        third.Rewrite(old).ShouldBe("""{"amount":1.5}""" + "\t");
         second.Read(third.Rewrite(old)).Amount.ShouldBe(1.5m);
-        Deploy<Euros>(BothWays).Rewrite(third.Write(new(0.001m))).ShouldBe("""{"amount":0.001}""");
+        Deploy<Euros>(BothWays).Rewrite(third.Write(new(0.001m))).ShouldBe("""{"amount":0.001}""" + "\t");
         Reject<Bare>().Cause.ShouldStartWith("A newer version has stored values");
     }
 

@@ -33,7 +33,7 @@ internal static class CollectionComparers
         {
             restored = null;
         }
-        else if (!RoundTripCheck.IsCopying && CustomOf(collection) is { } comparer)
+        else if (!TrialCopy.IsCopying && CustomOf(collection) is { } comparer)
         {
             throw new JsonException(
                 $"Its comparer, a {TypeNames.Of(comparer.GetType())}, would be lost. Make the collection a"
@@ -41,7 +41,7 @@ internal static class CollectionComparers
         }
     }
 
-    public static void Preserve(JsonPropertyInfo property, FieldInfo field, RoundTripCheck check)
+    public static void Preserve(JsonPropertyInfo property, FieldInfo field, JsonTypeInfo info)
     {
         if (property.IsExtensionData || property.CustomConverter is not null
             || !IsVisibleThrough(property.PropertyType))
@@ -53,8 +53,8 @@ internal static class CollectionComparers
         property.Get = owner =>
         {
             var value = get(owner);
-            if (!RoundTripCheck.IsCopying && CustomOf(value) is { } comparer
-                && (AreEqual(comparer, verified) || AreEqual(comparer, CustomOf(get(check.Copy(owner))))))
+            if (!TrialCopy.IsCopying && CustomOf(value) is { } comparer
+                && (AreEqual(comparer, verified) || AreEqual(comparer, CustomOf(get(TrialCopy.Of(owner, info))))))
                 (verified, restored) = (comparer, value);
             return value;
         };
@@ -79,7 +79,7 @@ internal static class CollectionComparers
         Properties.GetOrAdd(type, static type => type.GetProperty("Comparer") ?? type.GetProperty("KeyComparer"));
 
     /// <summary>Null if the collection behaves as it does with the default comparer.</summary>
-    private static object? CustomOf(object? collection)
+    public static object? CustomOf(object? collection)
     {
         if (collection is null || PropertyOf(collection.GetType()) is not { } property
             || property.GetValue(collection) is not { } comparer)
@@ -94,7 +94,8 @@ internal static class CollectionComparers
     private static bool IsDefaultComparer(Type type) => type.Assembly == typeof(object).Assembly
         && type.BaseType is { IsGenericType: true } && !TypeLayout.Fields(type).Any();
 
-    /// <summary>The elements of <paramref name="read"/> in a collection like the initializer's.</summary>
+    /// <summary>The elements of <paramref name="read"/> in a collection like the initializer's, unless that would
+    /// merge some. The value was then written from another kind of collection.</summary>
     private static object? Like(object? initial, object? read)
     {
         if (initial is null || read is null || PropertyOf(initial.GetType()) is not { } property
@@ -117,6 +118,8 @@ internal static class CollectionComparers
             return read;
         }
 
-        return like;
+        return CountOf(like) == CountOf(read) ? like : read;
     }
+
+    private static int CountOf(object collection) => ((IEnumerable)collection).Cast<object?>().Count();
 }

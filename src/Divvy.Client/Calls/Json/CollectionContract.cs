@@ -35,16 +35,20 @@ internal static class CollectionContract
             info.OnDeserialized += Reverse;
     }
 
+    /// <summary>A query, or the keys of a dictionary, is read as a list, never as its own type.</summary>
+    public static bool IsReadAsList(Type type) => TypeLayout.IsFramework(type) && !type.IsArray
+        && type.IsAssignableTo(typeof(IEnumerable)) && (!type.IsPublic || Is(type, typeof(IOrderedEnumerable<>)));
+
     private static bool Is(Type? type, Type definition) => type is not null
         && ((type.IsGenericType && type.GetGenericTypeDefinition() == definition) || Is(type.BaseType, definition));
 
-    private static string? FindProblem(JsonTypeInfo info)
+    /// <summary>Why no value of a collection can be stored; null: it can.</summary>
+    public static string? FindProblem(JsonTypeInfo info)
     {
         var (type, name) = (info.Type, TypeNames.Of(info.Type));
         if (Is(type, typeof(ImmutableStack<>)) || Is(type, typeof(IImmutableStack<>)) || type == typeof(Stack))
             return $"{name} would be read in reverse order. Use Stack<T> or a list.";
-        // A query, or the keys of a dictionary, is read as a list, never as its own type.
-        if (TypeLayout.IsFramework(type) && (!type.IsPublic || Is(type, typeof(IOrderedEnumerable<>))))
+        if (IsReadAsList(type))
             return null;
         // The private fields of a collection that stores its elements itself are presumed to be that storage.
         var fields = TypeLayout.StateFields(type);

@@ -12,6 +12,8 @@ namespace Divvy.Client.Calls.Json;
 [UnconditionalSuppressMessage("Trimming", "IL2072", Justification = Trimming.InspectsOnly)]
 internal static class ComputedProperty
 {
+    private const int DefaultMaxDepth = 64;
+
     /// <summary>Passes the failure of a getter to the condition that System.Text.Json evaluates right after it.
     /// </summary>
     [ThreadStatic]
@@ -97,7 +99,27 @@ internal static class ComputedProperty
         public override object Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
             throw new NotSupportedException("A computed property has no setter.");
 
-        public override void Write(Utf8JsonWriter writer, object value, JsonSerializerOptions options) =>
-            writer.WriteRawValue(((Serialized)value).Json.Span, skipInputValidation: true);
+        /// <summary>Writes null instead of a result that would make the whole value too deep to read.</summary>
+        public override void Write(Utf8JsonWriter writer, object value, JsonSerializerOptions options)
+        {
+            var json = ((Serialized)value).Json.Span;
+            var levels = (options.MaxDepth is 0 ? DefaultMaxDepth : options.MaxDepth) - writer.CurrentDepth;
+            writer.WriteRawValue(IsDeeper(json, levels) ? "null"u8 : json, skipInputValidation: true);
+        }
+
+        private static bool IsDeeper(ReadOnlySpan<byte> json, int levels)
+        {
+            if (json.Count((byte)'{') + json.Count((byte)'[') <= levels)
+                return false;
+            var reader = new Utf8JsonReader(json, new JsonReaderOptions { MaxDepth = int.MaxValue });
+            while (reader.Read())
+            {
+                if (reader.TokenType is JsonTokenType.StartObject or JsonTokenType.StartArray
+                    && reader.CurrentDepth >= levels)
+                    return true;
+            }
+
+            return false;
+        }
     }
 }

@@ -16,7 +16,7 @@ internal sealed record JsonShape(JsonTypeInfo Info, KnownMembers? Members, Type?
     {
         if (type is null || json.ValueKind is not (JsonValueKind.Object or JsonValueKind.Array))
             return null;
-        var declared = options.GetTypeInfo(Nullable.GetUnderlyingType(type) ?? type);
+        var declared = TypeLayout.Unwrap(type, options);
         if (declared.Kind == JsonTypeInfoKind.Object)
         {
             if (json.ValueKind != JsonValueKind.Object)

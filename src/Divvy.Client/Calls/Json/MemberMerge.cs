@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Runtime.InteropServices;
 using System.Text.Json;
+using Divvy.StorageFormats.Shapes;
 
 namespace Divvy.Client.Calls.Json;
 
@@ -101,7 +102,7 @@ internal sealed class MemberMerge
         var trailing = members.Skip(leading.Count).Where(member => former!.Shape.IsUnknown(member.Name));
         writer.WriteStartObject();
         foreach (var member in leading)
-            Copy(writer, member);
+            Copy(writer, member, former!);
         foreach (var member in part.Parts)
         {
             writer.WritePropertyName(member.Name);
@@ -109,14 +110,14 @@ internal sealed class MemberMerge
         }
 
         foreach (var member in trailing)
-            Copy(writer, member);
+            Copy(writer, member, former!);
         writer.WriteEndObject();
     }
 
-    private static void Copy(Utf8JsonWriter writer, JsonProperty member)
+    private static void Copy(Utf8JsonWriter writer, JsonProperty member, StoredPart former)
     {
         writer.WritePropertyName(member.Name);
-        Copy(writer, member.Value);
+        Marks.Copy(writer, member.Value, former.Json);
     }
 
     private static void Copy(Utf8JsonWriter writer, JsonElement json) =>

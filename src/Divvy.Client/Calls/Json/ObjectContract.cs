@@ -17,59 +17,87 @@ internal sealed class ObjectContract(JsonTypeInfo info, JsonSerializerOptions pl
     /// <summary>Begins the name of a non-public field, which therefore never collides with a property's.</summary>
     private const char HiddenPrefix = '#';
 
+    private static readonly ConditionalWeakTable<JsonTypeInfo, object?> copying = [];
+
     private readonly Type type = info.Type;
     private readonly List<FieldInfo> uncovered = TypeLayout.StateFields(info.Type);
     private readonly Dictionary<JsonPropertyInfo, FieldInfo> fields = [];
     private bool bypassesConstructor;
 
+    /// <summary>Nothing is checked, so only an object that would lose all its data is rejected.</summary>
+    public bool IsForExport { get; init; }
+
     /// <summary>Whether reading a value sets the property.</summary>
     public static bool IsRead(JsonPropertyInfo property) =>
         property.Set is not null || property.AssociatedParameter is not null;
 
-    /// <summary>Whether reading a value runs code of the type that may change what was written.</summary>
-    public static bool RunsCustomCode(JsonTypeInfo info) => info.Properties.Any(property =>
-        (property.Set is not null && TypeLayout.HasCustomSetter(property.AttributeProvider))
-        || (info.CreateObject is null && property.AssociatedParameter is { IsMemberInitializer: false } parameter
-            && !(info.ConstructorAttributeProvider is ConstructorInfo constructor
-                && TypeLayout.Assigns(constructor, parameter.Position, property.AttributeProvider))));
+    /// <summary>Whether a contract writes and sets each field as it is, and runs no code of the type that could change
+    /// or reject what it has read.</summary>
+    public static bool OnlyCopiesFields(JsonTypeInfo info) => copying.TryGetValue(info, out _);
 
     public void Apply()
     {
-        NameDerivedTypes();
-        if (!type.IsValueType && !type.IsSealed)
+        if (!IsForExport)
+            NameDerivedTypes();
+        if (!type.IsValueType && !type.IsSealed && !(IsForExport && info.Properties.Count > 0))
             info.OnSerializing += RequireDeclaredType;
         if (type.IsAbstract)
+        {
+            copying.Add(info, null);
             return;
+        }
+
         MatchProperties();
+        if (IsForExport)
+            uncovered.RemoveAll(field => field.FieldType.IsAssignableTo(typeof(Delegate)));
         foreach (var field in uncovered.Where(field => field.IsPublic && CanWrite(field)).ToList())
             AddField(field);
         bypassesConstructor = info.CreateObject is null && !CanBindConstructor();
         if (FindProblem() is { } problem)
         {
-            info.OnSerializing += Reject(problem);
+            if (!IsForExport || info.Properties.Count == 0)
+                info.OnSerializing += Reject(problem);
             return;
         }
 
         if (bypassesConstructor)
-            info.CreateObject = FindFactory();
+            info.CreateObject = new DefaultFactory(type).Create;
         foreach (var property in info.Properties.ToList())
             Complete(property);
         foreach (var field in uncovered.Where(field => !IsCache(field)).ToList())
             AddField(field);
-        var check = new RoundTripCheck(info, fields);
+        if (IsForExport)
+            return;
+        Initializers.KeepOfInitOnly(info, fields);
+        // What a constructor puts into an ignored field would be wrong for the values that are read.
+        if (TypeLayout.Fields(type).Count() == fields.Count && info.Properties.All(IsCopied))
+            Initializers.KeepOfStruct(info);
         foreach (var (property, field) in fields)
-            CollectionComparers.Preserve(property, field, check);
-        if (info.OnDeserialized is null && RunsCustomCode(info))
-            info.OnSerializing += check.Run;
+        {
+            ExactMembers.Apply(property, info, plain);
+            CollectionComparers.Preserve(property, field, info);
+        }
+
+        var runsCode = HasCallbacks() || !ConstructorCode.IsPlain(info);
+        if (!runsCode && !uncovered.Exists(TypeLayout.MayHoldArguments) && info.Properties.Where(IsRead).All(IsCopied))
+            copying.Add(info, null);
     }
 
     private static Action<object> Reject(string problem) => _ => throw new JsonException(problem);
 
     private static bool CanWrite(FieldInfo field) => field.FieldType is { IsPointer: false, IsFunctionPointer: false };
 
+    private bool HasCallbacks() =>
+        type.GetInterfaces().Any(one => one.Assembly == typeof(IJsonOnDeserialized).Assembly);
+
+    private bool IsCopied(JsonPropertyInfo property) => fields.ContainsKey(property)
+        && property is { CustomConverter: null, NumberHandling: null, IsExtensionData: false, Name: not ['$', ..] }
+        && !TypeLayout.HasCustomSetter(property.AttributeProvider)
+        && !ExactMembers.MayBeOmitted(property) && !ExactMembers.IsPopulated(property, info)
+        && !(info.Options.RespectNullableAnnotations && property.IsGetNullable && !property.IsSetNullable);
+
     /// <summary>The constructor creates it again, provided that it gets its real arguments.</summary>
-    private bool IsCache(FieldInfo field) => !bypassesConstructor && field.IsInitOnly && field.FieldType.IsGenericType
-        && field.FieldType.GetGenericTypeDefinition() == typeof(Lazy<>);
+    private bool IsCache(FieldInfo field) => !bypassesConstructor && field.IsInitOnly && TypeLayout.IsLazy(field);
 
     /// <summary>Without a discriminator a derived type would be read as its base.</summary>
     private void NameDerivedTypes()
@@ -106,10 +134,16 @@ internal sealed class ObjectContract(JsonTypeInfo info, JsonSerializerOptions pl
 
     /// <summary>A generated contract creates a struct without a constructor, from its init-only properties.</summary>
     private bool CanBindConstructor() => info.ConstructorAttributeProvider is ConstructorInfo constructor
-        ? constructor.GetParameters().All(parameter => info.Properties.Any(property =>
-            property.AssociatedParameter is { IsMemberInitializer: false } bound
-            && bound.Position == parameter.Position))
+        ? constructor.GetParameters().All(parameter => info.Properties.Any(property => Binds(property, parameter)))
         : type.IsValueType && info.Properties.Any(property => property.AssociatedParameter is not null);
+
+    /// <summary>A constructor that the type has chosen can also take an ignored member, which gets its default.
+    /// </summary>
+    private static bool Binds(JsonPropertyInfo property, ParameterInfo parameter) =>
+        property.AssociatedParameter is { IsMemberInitializer: false } bound
+            ? bound.Position == parameter.Position
+            : property is { Get: null, Set: null } && parameter.Member.IsDefined(typeof(JsonConstructorAttribute))
+                && property.Name.Equals(parameter.Name, StringComparison.OrdinalIgnoreCase);
 
     private string? FindProblem()
     {
@@ -132,27 +166,6 @@ internal sealed class ObjectContract(JsonTypeInfo info, JsonSerializerOptions pl
             : null;
     }
 
-    /// <summary>Prefers a constructor with default arguments, because it runs the initializers.</summary>
-    private Func<object> FindFactory()
-    {
-        var constructor = type.GetConstructors(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
-            .MinBy(one => one.GetParameters().Length);
-        var arguments = constructor?.GetParameters().Select(one => one.HasDefaultValue ? one.DefaultValue : null)
-            .ToArray();
-        return () =>
-        {
-            try
-            {
-                return constructor?.Invoke(arguments) ?? RuntimeHelpers.GetUninitializedObject(type);
-            }
-            catch (Exception failure) when (failure is TargetInvocationException or NotSupportedException)
-            {
-                constructor = null;
-                return RuntimeHelpers.GetUninitializedObject(type);
-            }
-        };
-    }
-
     private void Complete(JsonPropertyInfo property)
     {
         var isBound = !bypassesConstructor && property.AssociatedParameter is not null;
@@ -165,7 +178,10 @@ internal sealed class ObjectContract(JsonTypeInfo info, JsonSerializerOptions pl
 
         if (property.Get is null)
             property.Get = field.GetValue;
-        if (isBound || (property.Set is not null && !bypassesConstructor))
+        // A generated contract has a setter that throws for one that it cannot reach.
+        var isHidden = property.AttributeProvider is PropertyInfo { SetMethod: not { IsPublic: true } }
+            && !TypeLayout.HasCustomSetter(property.AttributeProvider);
+        if (isBound || (property.Set is not null && !bypassesConstructor && !isHidden))
             return;
         if (property.PropertyType != field.FieldType && property.CustomConverter is null)
         {
@@ -211,18 +227,15 @@ internal sealed class ObjectContract(JsonTypeInfo info, JsonSerializerOptions pl
     {
         var property = info.CreateJsonPropertyInfo(field.FieldType, NameOf(field));
         (property.Get, property.Set, property.AttributeProvider) = (field.GetValue, field.SetValue, field);
-        if (field.GetCustomAttribute<JsonConverterAttribute>() is { } converter)
-        {
-            property.CustomConverter = converter.CreateConverter(field.FieldType)
-                ?? (JsonConverter?)Activator.CreateInstance(converter.ConverterType!);
-        }
-
+        property.CustomConverter = TypeLayout.ConverterOf(field, field.FieldType);
         // The field behind a property with custom accessors is not written a second time, nor is a lock object.
         var twin = info.Properties.FirstOrDefault(other => other is { Get: not null, Set: not null }
             && !fields.ContainsKey(other) && other.AttributeProvider is MemberInfo member
             && TypeLayout.IsNamedLike(field, member));
         if (twin is not null && !field.FieldType.IsValueType)
             property.ShouldSerialize = (owner, value) => !ReferenceEquals(value, twin.Get!(owner));
+        else if (!bypassesConstructor && TypeLayout.IsRebuiltIfNull(field))
+            property.Set = (owner, value) => field.SetValue(owner, value ?? field.GetValue(owner));
         else if (field.FieldType == typeof(object))
             property.ShouldSerialize = (_, value) => value?.GetType() != typeof(object);
         info.Properties.Add(property);

@@ -52,7 +52,7 @@ internal static class SchemaCheck
     {
         if (json.ValueKind is not (JsonValueKind.Object or JsonValueKind.Array))
             return null;
-        var info = options.GetTypeInfo(Nullable.GetUnderlyingType(type) ?? type);
+        var info = TypeLayout.Unwrap(type, options);
         if (info.Kind == JsonTypeInfoKind.Object)
             return FindInObject(json, DerivedOf(json, info), explains);
         if (info.Kind == JsonTypeInfoKind.None || TypeLayout.IsScalar(info.ElementType!))

@@ -26,12 +26,38 @@ internal sealed class StateResolver(JsonSerializerOptions plain) : IJsonTypeInfo
     /// <summary>Options that customize contracts or preserve references are used as they are.</summary>
     public static JsonSerializerOptions Extend(JsonSerializerOptions options)
     {
-        var isCustom = options.ReferenceHandler is not null || options.TypeInfoResolverChain.Any(
+        var isCustom = options.TypeInfoResolverChain.Any(
             resolver => resolver is not (JsonSerializerContext or DefaultJsonTypeInfoResolver { Modifiers.Count: 0 }));
+        if (!isCustom && options.ReferenceHandler == ReferenceHandler.IgnoreCycles)
+            return ExtendForExport(options);
+        if (isCustom || options.ReferenceHandler is not null)
+            return WithFallback(options);
+#pragma warning disable SYSLIB0020 // It would leave out a null, which is then read as the member's initializer.
+        var plain = WithFallback(new(options) { IgnoreNullValues = false });
+#pragma warning restore SYSLIB0020
+        var extended = new JsonSerializerOptions(plain)
+        {
+            TypeInfoResolver = new StateResolver(plain),
+            // It changes keys when they are written, and not back when they are read.
+            DictionaryKeyPolicy = null,
+        };
+        extended.MakeReadOnly();
+        return extended;
+    }
+
+    /// <summary>Options for JSON that Divvy does not check. They write all data of an object, and accept any
+    /// collection and any member that is declared as <see cref="object"/>.</summary>
+    public static JsonSerializerOptions ExtendForExport(JsonSerializerOptions options)
+    {
         var plain = WithFallback(options);
-        if (isCustom)
-            return plain;
-        var extended = new JsonSerializerOptions(plain) { TypeInfoResolver = new StateResolver(plain) };
+        var extended = new JsonSerializerOptions(plain)
+        {
+            TypeInfoResolver = plain.TypeInfoResolver!.WithAddedModifier(info =>
+            {
+                if (info.Kind == JsonTypeInfoKind.Object && TypeLayout.WrappedIn(info) is null)
+                    new ObjectContract(info, plain) { IsForExport = true }.Apply();
+            }),
+        };
         extended.MakeReadOnly();
         return extended;
     }
@@ -60,7 +86,7 @@ internal sealed class StateResolver(JsonSerializerOptions plain) : IJsonTypeInfo
             $"There is no JSON contract for {TypeNames.Of(type)}, and reflection is disabled, as it is in a"
             + $" trimmed application. Add [JsonSerializable(typeof({TypeNames.Of(type)}))] to a"
             + " JsonSerializerContext, and set Serializer to new JsonCallSerializer(YourContext.Default.Options).");
-        if (Nullable.GetUnderlyingType(type) is not null)
+        if (TypeLayout.WrappedIn(info) is not null)
             return info;
         if (info.Kind == JsonTypeInfoKind.Enumerable && ReadOnlyContracts.Find(type, options) is { } readOnly)
             return readOnly;
@@ -73,7 +99,7 @@ internal sealed class StateResolver(JsonSerializerOptions plain) : IJsonTypeInfo
 
     private bool WritesAsPlain(JsonTypeInfo info, int depth) =>
         TypeLayout.IsScalar(info.Type)
-        || (depth < MaxPlainDepth && Nullable.GetUnderlyingType(info.Type) is null
+        || (depth < MaxPlainDepth && TypeLayout.WrappedIn(info) is null
             && info is { Kind: JsonTypeInfoKind.Object, OnSerializing: null, PolymorphismOptions: null }
             && plain.GetTypeInfo(info.Type).Properties is var originals && originals.Count == info.Properties.Count
             && originals.Zip(info.Properties).All(pair =>

@@ -1,8 +1,9 @@
-using System.Buffers.Binary;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using System.Text.Json;
 using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 using Microsoft.Extensions.Logging;
 
 namespace Divvy.Client.Calls.Json;
@@ -16,13 +17,6 @@ internal static class TypeLayout
     private const BindingFlags Declared =
         BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
-    private const byte LoadThis = 0x02;
-    private const byte LoadArgument = 0x0E;
-    private const byte Call = 0x28;
-    private const byte Return = 0x2A;
-    private const byte LoadField = 0x7B;
-    private const byte StoreField = 0x7D;
-
     /// <summary>All instance fields, those of base classes first.</summary>
     public static IEnumerable<FieldInfo> Fields(Type? type) =>
         type is null ? [] : Fields(type.BaseType).Concat(type.GetFields(Declared));
@@ -33,6 +27,23 @@ internal static class TypeLayout
 
     public static bool IsFramework(Type type) =>
         type.Assembly.GetName().Name?.StartsWith("System.", StringComparison.Ordinal) == true;
+
+    /// <summary>Whether two objects of a type can be equal.</summary>
+    public static bool HasEquals(Type type) =>
+        type.GetMethod(nameof(Equals), [typeof(object)]) is { } equals && equals.DeclaringType != typeof(object);
+
+    /// <summary>Whether a type is an option of F#.</summary>
+    public static bool IsOption(Type type) =>
+        type is { Namespace: "Microsoft.FSharp.Core", Name: "FSharpOption`1" or "FSharpValueOption`1" };
+
+    /// <summary>The type inside a nullable struct or an option, whose JSON is that of its value or null. Null for any
+    /// other contract, such as a generated one, which writes an option as an object.</summary>
+    public static Type? WrappedIn(JsonTypeInfo info) =>
+        IsOption(info.Type) ? info.ElementType : Nullable.GetUnderlyingType(info.Type);
+
+    /// <summary>The contract of a type, or of the one that it wraps.</summary>
+    public static JsonTypeInfo Unwrap(Type type, JsonSerializerOptions options) =>
+        options.GetTypeInfo(type) is var info && WrappedIn(info) is { } inner ? Unwrap(inner, options) : info;
 
     /// <summary>Whether a value is immutable, is compared by value and is one JSON token.</summary>
     public static bool IsScalar(Type type)
@@ -64,53 +75,63 @@ internal static class TypeLayout
             is { } backing)
             return backing;
         // The second form is a getter with a block body in a debug build.
-        return CodeOf(getter) switch
+        return MethodCode.Of(getter) switch
         {
-            [LoadThis, LoadField, _, _, _, _, Return] code => Resolve(getter, code.AsSpan(2)) as FieldInfo,
-            [0, LoadThis, LoadField, _, _, _, _, 0x0A, 0x2B, 0, 0x06, Return] code =>
-                Resolve(getter, code.AsSpan(3)) as FieldInfo,
+            [{ Argument: 0 }, { Name: "ldfld" } load, { Name: "ret" }] => load.Member as FieldInfo,
+            [{ Argument: 0 }, { Name: "ldfld" } load, { Name: "stloc.0" }, { Name: "br" }, { Name: "ldloc.0" }, _] =>
+                load.Member as FieldInfo,
             _ => null,
         };
     }
 
+    /// <summary>Creates the converter that a member's attribute names for a type; null: it has none.</summary>
+    public static JsonConverter? ConverterOf(ICustomAttributeProvider? member, Type type) =>
+        (member as MemberInfo)?.GetCustomAttribute<JsonConverterAttribute>() is { } attribute
+            ? attribute.CreateConverter(type) ?? (JsonConverter?)Activator.CreateInstance(attribute.ConverterType!)
+            : null;
+
     /// <summary>Whether setting a member may do more than store the value.</summary>
     public static bool HasCustomSetter(ICustomAttributeProvider? member) =>
         member is PropertyInfo { SetMethod: { } setter } && !IsGenerated(setter)
-        && !(CodeOf(setter) is [LoadThis, LoadThis + 1, StoreField, _, _, _, _, Return] code
-            && Resolve(setter, code.AsSpan(3)).Equals(FieldOf(member)));
+        && !(MethodCode.Of(setter) is [{ Argument: 0 }, { Argument: 1 }, { Name: "stfld" } store, { Name: "ret" }]
+            && store.Member?.Equals(FieldOf(member)) == true);
 
-    /// <summary>Whether a constructor assigns a parameter to a member unchanged, and does not touch it again.</summary>
-    public static bool Assigns(ConstructorInfo constructor, int position, ICustomAttributeProvider? member)
+    public static bool IsLazy(FieldInfo field) =>
+        field.FieldType.IsGenericType && field.FieldType.GetGenericTypeDefinition() == typeof(Lazy<>);
+
+    /// <summary>Whether a lazy field can be more than a cache: several constructors set it, and one of them captures
+    /// its arguments.</summary>
+    public static bool MayHoldArguments(FieldInfo field)
     {
-        var (code, argument) = (CodeOf(constructor), (byte)(position + 1));
-        byte[] load = argument <= 3 ? [LoadThis, (byte)(LoadThis + argument)] : [LoadThis, LoadArgument, argument];
-        foreach (var store in (ReadOnlySpan<byte>)[StoreField, Call])
-        {
-            var at = code.AsSpan().IndexOf([.. load, store]);
-            if (at < 0 || code.Length < at + load.Length + 5)
-                continue;
-            var token = code.AsSpan(at + load.Length + 1, 4);
-            MemberInfo? target = store == StoreField ? FieldOf(member) : (member as PropertyInfo)?.SetMethod;
-            if (target is not null && code.AsSpan().Count(token) == 1
-                && Resolve(constructor, token).HasSameMetadataDefinitionAs(target))
-                return true;
-        }
+        var constructors = IsLazy(field) ? field.DeclaringType!.GetConstructors(Declared) : [];
+        var setting = constructors.Where(one => !IsGenerated(one)).Select(MethodCode.Of).Where(Sets).ToList();
+        return setting.Count > 1 && setting.SelectMany(code => code).Any(
+            one => one is { Name: "newobj", Member.DeclaringType: { } closure } && IsGenerated(closure));
 
-        return false;
+        bool Sets(MethodCode.Instruction[] code) =>
+            code.Any(one => one.Name is "stfld" && one.Member?.HasSameMetadataDefinitionAs(field) == true);
     }
 
+    /// <summary>Whether a null in a private field only shows that another constructor has made the object. The
+    /// constructor for JSON then needs that field to restore an ignored one.</summary>
+    public static bool IsRebuiltIfNull(FieldInfo field) =>
+        field is { IsPrivate: true, IsInitOnly: true, Name: not ['<', ..], DeclaringType: { } type }
+        && type.GetConstructors(Declared).Any(one => one.IsDefined(typeof(JsonConstructorAttribute)))
+        && type.GetProperties(Declared).Any(property => IsIgnored(property) && FieldOf(property) is null
+            && type.GetFields(Declared).Any(other => IsBehind(other, property)));
+
     private static bool IsGenerated(MemberInfo member) => member.IsDefined(typeof(CompilerGeneratedAttribute));
-
-    private static byte[] CodeOf(MethodBase method) =>
-        RuntimeFeature.IsDynamicCodeSupported ? method.GetMethodBody()?.GetILAsByteArray() ?? [] : [];
-
-    private static MemberInfo Resolve(MethodBase method, ReadOnlySpan<byte> token) => method.Module.ResolveMember(
-        BinaryPrimitives.ReadInt32LittleEndian(token), method.DeclaringType!.GetGenericArguments(), null)!;
 
     private static bool IsIgnored(FieldInfo field, Type? type) => type is null
         ? IsIgnored(field) || field.IsDefined(typeof(NonSerializedAttribute))
         : IsIgnored(field, type.BaseType) || type.GetProperties(Declared).Any(property => IsIgnored(property)
-            && (FieldOf(property) is { } own ? own.HasSameMetadataDefinitionAs(field) : IsNamedLike(field, property)));
+            && (FieldOf(property) is { } own ? own.HasSameMetadataDefinitionAs(field) : IsBehind(field, property)));
+
+    /// <summary>Whether a field has the name of a property, and can hold its value or a cache of it.</summary>
+    private static bool IsBehind(FieldInfo field, PropertyInfo property) => IsNamedLike(field, property)
+        && !(IsScalar(field.FieldType) && IsScalar(property.PropertyType)
+            && (Nullable.GetUnderlyingType(field.FieldType) ?? field.FieldType)
+                != (Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType));
 
     /// <summary>A field with a name in JSON is stored even if its property is ignored.</summary>
     private static bool IsNamed(FieldInfo field) => field.IsDefined(typeof(JsonPropertyNameAttribute));

@@ -29,10 +29,13 @@ internal static class WriteFailure
             (value, info, member) = (part.Value, part.Info, part.Member ?? member);
         }
 
+        var remedy = value is not null && ValueComparer.IsDefault(value)
+            ? "It has not been set. Set it, give it an initial value, or make it nullable."
+            : "[JsonIgnore] excludes a member.";
         return new NotSupportedException(
             member is null
                 ? $"Cannot serialize {root}. {reason}"
-                : $"Cannot serialize {root} because of {member}. {reason} [JsonIgnore] excludes a member.",
+                : $"Cannot serialize {root} because of {member}. {reason} {remedy}",
             failure);
     }
 

@@ -18,6 +18,8 @@ internal sealed class WrittenPart
         Json = json;
         Shape = shape;
         Identifier = shape?.Members?.IdentifierOf(json);
+        if (value?.GetType() is { } type && TypeLayout.IsOption(type) && shape is not null && shape.Info.Type != type)
+            value = type.GetProperty(nameof(Value))!.GetValue(value);
         // A derived type that is not listed with [JsonDerivedType] can be written as another type.
         Value = shape?.Members is null || shape.Info.Type.IsInstanceOfType(value) ? value : null;
         Parts = shape is null ? [] : Split(shape);

@@ -51,6 +51,9 @@ internal sealed class NamespaceShapes
     /// <inheritdoc cref="BuildShapes.Declares"/>
     public bool Declares(StoredPlace place) => build.Value.Declares(place);
 
+    /// <inheritdoc cref="BuildShapes.Find"/>
+    public StoredPlace? Find(PlaceKind kind, string owner, string name = "") => build.Value.Find(kind, owner, name);
+
     /// <summary>Reads the record again if another instance has stated a later revision. If that fails, the known one
     /// stays in use, which can reject a newer version's value but does not misread it.</summary>
     public async ValueTask CatchUpAsync(int revision, CancellationToken cancellationToken)
@@ -59,8 +62,11 @@ internal sealed class NamespaceShapes
             await RefreshAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    public ShapeApplicant ApplicantOf(long session, string instance) =>
-        new(Build, session, instance) { FindDefault = build.Value.FindDefault };
+    public ShapeApplicant ApplicantOf(long session, string instance) => new(Build, session, instance)
+    {
+        FindDefault = build.Value.FindDefault,
+        CheckDefault = build.Value.CheckDefault,
+    };
 
     /// <summary>Reads and writes all values by a stored record that admits this build. One call at a time.</summary>
     public void Use(ShapeRecord record)
@@ -71,7 +77,7 @@ internal sealed class NamespaceShapes
             return;
         }
         var binding = ShapeBinding.Of(Build, record, isAdmitted: true);
-        options.Codec = new(build.Value.Values, binding);
+        options.Codec = new(build.Value.Values, binding) { ChecksUnmarked = true };
         admission = new(record, new(build.Value.Calls, binding));
     }
 

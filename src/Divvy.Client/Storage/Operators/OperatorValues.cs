@@ -45,6 +45,7 @@ internal sealed class OperatorValues(ShardHost host, RawValues values)
                 { Work: { } work } => await WorkAsync(range, work).ConfigureAwait(false),
                 { Drop: { } drop } => await OperatorDrops.DropAsync(values.Require(range), drop).ConfigureAwait(false),
                 { Timer: { } timer } => await ChangeTimerAsync(range, timer).ConfigureAwait(false),
+                { Rewrite: { } order } => await RewriteAsync(range, order, cancellationToken).ConfigureAwait(false),
                 _ => Failed(OperatorOutcome.Rejected, "it does not know this operation and needs an upgrade"),
             };
         }
@@ -139,6 +140,18 @@ internal sealed class OperatorValues(ShardHost host, RawValues values)
         response.Next = CursorAfter(page, range);
         if (order.Action == OperatorWork.Types.Action.List)
             response.Values.AddRange(page.Entries.Select(MessageOf));
+        return response;
+    }
+
+    /// <summary>The application reads the same afterwards, so the responses that gateways have cached stay valid.
+    /// </summary>
+    private async Task<OperatorResponse> RewriteAsync(
+        HashRange range, OperatorRewrite order, CancellationToken cancellationToken)
+    {
+        var rewrites = new OperatorRewrites(values.Require(range), values.RewriterOf(order));
+        var page = await values.ScanAsync(range, order.From, cancellationToken).ConfigureAwait(false);
+        var response = await rewrites.RunAsync(page).ConfigureAwait(false);
+        response.Next = CursorAfter(page, range);
         return response;
     }
 

@@ -1,4 +1,5 @@
 using Divvy.Core.Keys;
+using Divvy.Rpc.Sharding;
 using Divvy.StorageFormats;
 
 namespace Divvy.Client.Storage;
@@ -53,6 +54,9 @@ internal sealed class RawValues(OpenShards shards)
                     + " Divvy:Entities:IsPaused");
         }
     }
+
+    /// <inheritdoc cref="ValueRewriter(OperatorRewrite, NamespaceShapes, ShardStoreOptions)"/>
+    public ValueRewriter RewriterOf(OperatorRewrite order) => new(order, shards.Shapes, shards.Options);
 
     /// <inheritdoc cref="OpenShard.Version"/>
     public string VersionOf(HashRange range) => shards.Require(range.Start).Version;

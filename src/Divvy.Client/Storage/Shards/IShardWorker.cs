@@ -29,6 +29,11 @@ internal interface IShardWorker
     /// <exception cref="ShardStoreException">The store has failed, or the shard has left.</exception>
     Task<bool> ChangeTimerAsync(OperatorTimer order);
 
+    /// <summary>Stores a value of an entity in the form of this build, unless it has changed since it was read. False:
+    /// it had that form.</summary>
+    /// <exception cref="Exception">The build cannot read the value, or the store has failed.</exception>
+    Task<bool> RewriteAsync(StateKey key, StoredValue value, ValueRewriter rewriter);
+
     /// <summary>Stores the call of the failure handler of parked work that an operator drops. Call it before the
     /// transaction removes the work. False: the entity has ended the work already, so no handler runs.</summary>
     /// <param name="transaction">Gets the call.</param>

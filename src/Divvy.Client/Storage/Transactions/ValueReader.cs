@@ -27,8 +27,8 @@ internal static class ValueReader
                 ((JsonCallSerializer)options.Serializer).NoteRead<T>(value!, withUnknown);
             return value;
         }
-        // Only an attempt shows whether a converter or another serializer can read a value.
-        foreach (var migration in options.Migrations.Where(one => one.To == typeof(T)))
+        // Only an attempt shows whether another serializer can read a value.
+        foreach (var migration in options.Migrations.Where(one => one.To == typeof(T) && !options.Codec.IsChecked))
         {
             if (TryReadSource(stored, options.Codec, migration, out var old))
                 return (T?)migration.Convert(old);

@@ -1,14 +1,15 @@
 using Divvy.Client.Etcd;
 using Divvy.Coordination.Mirror;
 using Divvy.Ownership.Values;
+using Divvy.Rpc;
 using Divvy.Rpc.Sharding;
 using Divvy.StorageFormats.Shapes;
 using Google.Protobuf;
 
 namespace Divvy.Coordination.Admin;
 
-/// <summary>Reads and imports a namespace's record of shapes. Only an instance can reach one in a database, or compare
-/// one with its build. Thread-safe.</summary>
+/// <summary>Reads and imports a namespace's record of shapes, and rewrites its values. Only an instance can reach a
+/// record in a database, or compare one with its build. Thread-safe.</summary>
 internal sealed class ShapeAdmin(AdminServices services)
 {
     public async Task<ShapesView> GetAsync(string space, CancellationToken cancellationToken)
@@ -32,6 +33,25 @@ internal sealed class ShapeAdmin(AdminServices services)
         if (!response.NeedsEmptyNamespace)
             await call.RetryAsync(() => RefreshAllAsync(call, space), isIdempotent: true).ConfigureAwait(false);
         return new(response.NeedsEmptyNamespace);
+    }
+
+    /// <summary>Lets an owner store one page of values in the form of its build. Repeating that does no harm.</summary>
+    public async Task<ShapesRewritten> RewriteAsync(
+        string space, ShapesRewrite rewrite, string? from, CancellationToken cancellationToken)
+    {
+        if (rewrite.Values.ContainsValue(null!))
+            throw AdminException.BadRequest("each name in values needs a type");
+        var order = new OperatorRewrite
+        {
+            From = string.IsNullOrEmpty(from) ? OperatorProtocol.CursorAt(0) : ValueCursor.Decode(from),
+            Type = rewrite.Type,
+            Values = { rewrite.Values },
+        };
+        using var call = new OwnerCall(services, space, cancellationToken);
+        var hash = OperatorProtocol.HashOf(order.From)!.Value;
+        var page = await call.SendAsync(hash, new() { Rewrite = order }, isIdempotent: true).ConfigureAwait(false);
+        var next = page.Next is "" ? null : ValueCursor.Encode(page.Next);
+        return new(page.Scanned, page.Changed, page.Kept, page.WhyKept, next);
     }
 
     private IEnumerable<MirroredInstance> InstancesOf(string space) => services.Find(space).Instances.Values;

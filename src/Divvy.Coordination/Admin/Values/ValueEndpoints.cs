@@ -60,6 +60,15 @@ internal sealed class ValueEndpoints(ValueAdmin values, TransferAdmin transfers,
             })
             .Accepts<ShapesImport>("application/json")
             .Describe<ShapesImported>(AdminRules.ImportShapes, Tag, "Takes an export's record, before its values.");
+        group.MapPost("/rewrite", async (string ns, string? from, HttpContext context) =>
+            {
+                var order = await ReadAsync(context, ValueJson.Default.ShapesRewrite).ConfigureAwait(false);
+                var page = await shapes.RewriteAsync(ns, order, from, context.RequestAborted).ConfigureAwait(false);
+                return Results.Json(page, ValueJson.Default.ShapesRewritten);
+            })
+            .Accepts<ShapesRewrite>("application/json")
+            .Describe<ShapesRewritten>(
+                AdminRules.RewriteValues, Tag, "Stores a page of values in the current form; continue with from=next.");
     }
 
     private void MapValue(RouteGroupBuilder group)

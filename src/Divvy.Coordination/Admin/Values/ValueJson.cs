@@ -18,6 +18,8 @@ namespace Divvy.Coordination.Admin;
 [JsonSerializable(typeof(ShapesView))]
 [JsonSerializable(typeof(ShapesImport))]
 [JsonSerializable(typeof(ShapesImported))]
+[JsonSerializable(typeof(ShapesRewrite))]
+[JsonSerializable(typeof(ShapesRewritten))]
 [JsonSerializable(typeof(PauseRequest))]
 [JsonSerializable(typeof(PauseView))]
 internal sealed partial class ValueJson : JsonSerializerContext;

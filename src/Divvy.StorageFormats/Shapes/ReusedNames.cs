@@ -1,0 +1,45 @@
+namespace Divvy.StorageFormats.Shapes;
+
+/// <summary>Finds the members that a build adds under a name which stored values can still have from an earlier use.
+/// </summary>
+internal static class ReusedNames
+{
+    /// <param name="build">The build.</param>
+    /// <param name="predecessor">The version that has run last.</param>
+    /// <param name="earlier">The versions before that one, without those that were rolled back.</param>
+    public static IEnumerable<ShapeChange> Find(
+        ShapeIndex build, ShapeIndex predecessor, IEnumerable<ShapeIndex> earlier)
+    {
+        var last = ShapeComparison.Of(predecessor, build);
+        var added = from one in ReadersOf(last)
+                    from member in one.Read.Data
+                    where IsAdded(member, one.Pair.Written, one.Read)
+                    select (one.Pair, one.Read, member.Name);
+        if (!added.Any())
+            return [];
+        var stored = earlier.SelectMany(version => ShapeComparison.Of(version, build).Pairs)
+            .ToLookup(pair => pair.Read.Name, pair => pair.Written);
+        return from one in added
+               where stored[one.Read.Name].Any(type => type.Find(one.Name) is { IsComputed: false })
+               from place in last.Places
+               where !place.Place.IsTransient && place.Root.Reaches(one.Pair)
+               let reuse = new Difference(
+                   DifferenceKind.ReusedName, one.Read.Text, one.Pair.Written, one.Read, one.Name)
+               select ChangeTexts.Forward(place.Place, reuse with { Owner = one.Read }, gained: null);
+    }
+
+    /// <summary>The type that each pair's values end up in. Behind a first migration, that is its target, which reads
+    /// the values of earlier versions directly if they look like its own.</summary>
+    private static IEnumerable<(TypePair Pair, TypeShape Read)> ReadersOf(ShapeComparison last)
+    {
+        var migrated = from use in last.Uses
+                       where use.Source != use.Read && use.Written is { Formers.Count: 0, Mark: 0 }
+                       from pair in use.Pair.Parts
+                       where pair.Read == use.Source
+                       select (pair, use.Read);
+        return last.Pairs.Where(pair => !pair.IsConverted).Select(pair => (pair, pair.Read)).Concat(migrated);
+    }
+
+    private static bool IsAdded(MemberShape member, TypeShape written, TypeShape read) =>
+        written.Find(member.Name) is not { IsComputed: false } && !(read.IsNumbered && read.IsAlias(member));
+}

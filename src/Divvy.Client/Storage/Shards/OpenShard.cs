@@ -101,8 +101,15 @@ internal sealed class OpenShard
         }
     }
 
-    /// <summary>The time by which values expire. Read it under the lock.</summary>
-    public long NowMs => values.Observe(services.Time.GetUtcNow().ToUnixTimeMilliseconds());
+    /// <summary>The time by which values expire. Reading it changes them if the clock was set back.</summary>
+    public long NowMs
+    {
+        get
+        {
+            lock (gate)
+                return values.Observe(services.Time.GetUtcNow().ToUnixTimeMilliseconds());
+        }
+    }
 
     public StoredValue? Read(StateKey key)
     {

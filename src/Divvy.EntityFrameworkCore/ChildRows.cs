@@ -21,26 +21,131 @@ internal static class ChildRows
     /// <exception cref="InvalidOperationException">It has set children that were not loaded.</exception>
     public static void Update(EntityEntry row, Action map)
     {
-        var navigations = row.Navigations.Where(one => one.Metadata is ISkipNavigation || IsToChild(one.Metadata))
-            .Select(one => (Entry: one, Before: ChildrenOf(one))).ToList();
+        var navigations = NavigationsBelow(row).ConvertAll(one => (one, one.CurrentValue, ChildrenOf(one)));
+        var parts = PartsOf(row.Context, row.Entity);
         map();
-        foreach (var (navigation, before) in navigations)
+        parts.ExceptWith(PartsOf(row.Context, row.Entity));
+        Remove(row.Context, parts);
+        foreach (var (navigation, container, before) in navigations)
         {
             var after = ChildrenOf(navigation);
             var hasAdded = !after.IsSubsetOf(before);
-            if (hasAdded && !navigation.IsLoaded)
+            var isReplaced = container is not null && container != navigation.CurrentValue;
+            if ((hasAdded || isReplaced) && !navigation.IsLoaded)
             {
-                var name = navigation.Metadata.Name;
+                var (owner, name) = (navigation.EntityEntry, navigation.Metadata.Name);
+                var include = owner.Entity == row.Entity ? "Include" : "ThenInclude";
                 throw new InvalidOperationException(
-                    $"The mapping sets {row.Metadata.DisplayName()}.{name}, whose stored rows would remain. Add"
-                        + $" Include(row => row.{name}) to the first argument of ToEntityFramework.");
+                    $"The mapping sets {owner.Metadata.DisplayName()}.{name}, whose stored rows would remain. Add"
+                        + $" {include}(row => row.{name}) to the first argument of ToEntityFramework.");
             }
 
-            // Entity Framework would keep the replaced children of an optional relationship, without a parent.
-            if (navigation.Metadata is INavigation { ForeignKey: { DeleteBehavior: DeleteBehavior.ClientSetNull } key }
+            // Entity Framework deletes replaced children only if their relationship is required and cascades.
+            if (navigation.Metadata is INavigation { ForeignKey: var key } && !DeletesOrphans(key)
                 && (hasAdded || key.DependentToPrincipal is null))
-                row.Context.RemoveRange(before.Where(child => !after.Contains(child)));
+                Remove(row.Context, before.Where(child => !after.Contains(child)));
         }
+    }
+
+    /// <summary>Removes a row, and the children that mean nothing without it.</summary>
+    public static void RemoveWithParts(DbContext context, object row)
+    {
+        Remove(context, PartsOf(context, row));
+        context.Remove(row);
+    }
+
+    /// <summary>Marks the new children of a row as added, at any depth. Entity Framework takes a child that has its
+    /// own generated key, such as a <see cref="Guid"/>, for a stored row.</summary>
+    /// <param name="row">The row, after its changes were detected.</param>
+    /// <param name="known">The rows that were loaded. It gets the new ones.</param>
+    /// <param name="cancellationToken">Cancels the search for a child that another parent has.</param>
+    public static async Task AddNewAsync(EntityEntry row, HashSet<object> known, CancellationToken cancellationToken)
+    {
+        HashSet<object> seen = new(ReferenceEqualityComparer.Instance);
+        List<EntityEntry> rows = [row];
+        for (var index = 0; index < rows.Count; index++)
+        {
+            var navigations = rows[index].Navigations
+                .Where(one => one.Metadata is INavigation { IsOnDependent: false });
+            rows.AddRange([.. navigations.SelectMany(ChildrenOf).Where(seen.Add).Select(row.Context.Entry)]);
+        }
+
+        foreach (var child in rows.Skip(1).Where(one => known.Add(one.Entity)))
+        {
+            if (child.State is not (EntityState.Modified or EntityState.Unchanged))
+                continue;
+            var isOfOtherParent = !child.Metadata.IsOwned()
+                && await child.GetDatabaseValuesAsync(cancellationToken).ConfigureAwait(false) is not null;
+            if (!isOfOtherParent)
+                child.State = EntityState.Added;
+        }
+    }
+
+    /// <summary>Adds the rows that are loaded from now on, as by a lazy-loading proxy, until it is disposed.</summary>
+    public static IDisposable NoteQueried(DbContext context, HashSet<object> known) => new QueriedRows(context, known);
+
+    /// <summary>The descendants of a row whose relationship is optional only because their class has no member for it.
+    /// Entity Framework would keep them without a parent.</summary>
+    private static HashSet<object> PartsOf(DbContext context, object row)
+    {
+        HashSet<object> parts = new(ReferenceEqualityComparer.Instance);
+        HashSet<object> seen = new(ReferenceEqualityComparer.Instance);
+        Visit(row);
+        return parts;
+
+        // An entry of the context would detect changes, and so track a new child beside the one that it replaces.
+        void Visit(object parent)
+        {
+            var navigations = context.Model.FindRuntimeEntityType(parent.GetType())?.GetNavigations() ?? [];
+            foreach (var navigation in navigations.Where(one => !one.IsOnDependent && !one.IsShadowProperty()))
+            {
+                var key = navigation.ForeignKey;
+                var isPart = key is { DeleteBehavior: DeleteBehavior.ClientSetNull, DependentToPrincipal: null }
+                    && key.Properties.All(property => property.IsShadowProperty());
+                var children = ChildrenOf(navigation, navigation.GetGetter().GetClrValueUsingContainingEntity(parent));
+                foreach (var child in isPart || key.IsRequired ? children.Where(seen.Add) : [])
+                {
+                    if (isPart)
+                        parts.Add(child);
+                    Visit(child);
+                }
+            }
+        }
+    }
+
+    /// <summary>Detecting changes meanwhile would track a new child beside the one that it replaces.</summary>
+    private static void Remove(DbContext context, IEnumerable<object> rows)
+    {
+        var detects = context.ChangeTracker.AutoDetectChangesEnabled;
+        context.ChangeTracker.AutoDetectChangesEnabled = false;
+        try
+        {
+            context.RemoveRange(rows);
+        }
+        finally
+        {
+            context.ChangeTracker.AutoDetectChangesEnabled = detects;
+        }
+    }
+
+    private static bool DeletesOrphans(IForeignKey key) =>
+        key is { IsRequired: true, DeleteBehavior: DeleteBehavior.Cascade or DeleteBehavior.ClientCascade };
+
+    /// <summary>The navigations to children that a row and its loaded descendants have.</summary>
+    private static List<NavigationEntry> NavigationsBelow(EntityEntry row)
+    {
+        HashSet<object> seen = new([row.Entity], ReferenceEqualityComparer.Instance);
+        var all = NavigationsOf(row).ToList();
+        for (var index = 0; index < all.Count; index++)
+        {
+            var children = IsToChild(all[index].Metadata) ? ChildrenOf(all[index]).Where(seen.Add) : [];
+            all.AddRange([.. children.SelectMany(child => NavigationsOf(row.Context.Entry(child)))]);
+        }
+
+        return all;
+
+        static IEnumerable<NavigationEntry> NavigationsOf(EntityEntry entry) =>
+            entry.Navigations.Where(one => one.Metadata is ISkipNavigation || IsToChild(one.Metadata));
     }
 
     private static bool IsToChild(INavigationBase navigation) =>
@@ -52,10 +157,32 @@ internal static class ChildRows
         from rest in PathsFrom([.. ancestors, navigation.TargetEntityType]).DefaultIfEmpty()
         select rest is null ? navigation.Name : $"{navigation.Name}.{rest}";
 
-    private static HashSet<object> ChildrenOf(NavigationEntry navigation)
+    private static HashSet<object> ChildrenOf(NavigationEntry navigation) =>
+        ChildrenOf(navigation.Metadata, navigation.CurrentValue);
+
+    private static HashSet<object> ChildrenOf(INavigationBase navigation, object? value)
     {
-        var value = navigation.CurrentValue;
-        var children = navigation.Metadata.IsCollection && value is IEnumerable many ? many : new[] { value };
+        var children = navigation.IsCollection && value is IEnumerable many ? many : new[] { value };
         return new(children.OfType<object>(), ReferenceEqualityComparer.Instance);
+    }
+
+    private sealed class QueriedRows : IDisposable
+    {
+        private readonly ChangeTracker tracker;
+        private readonly HashSet<object> known;
+
+        public QueriedRows(DbContext context, HashSet<object> known)
+        {
+            (tracker, this.known) = (context.ChangeTracker, known);
+            tracker.Tracked += Note;
+        }
+
+        public void Dispose() => tracker.Tracked -= Note;
+
+        private void Note(object? sender, EntityTrackedEventArgs tracked)
+        {
+            if (tracked.FromQuery)
+                known.Add(tracked.Entry.Entity);
+        }
     }
 }

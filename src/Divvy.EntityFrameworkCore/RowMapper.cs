@@ -26,7 +26,10 @@ internal sealed class RowMapper<TState, TRow>(
             .ToDictionary(one => one.First.Change.Key, one => RivalsOf(one.First, one.Second));
         var live = await versions.FindKeysAsync(rivals.Values.SelectMany(keys => keys), cancellationToken)
             .ConfigureAwait(false);
-        List<(EntityChange<TState>, TRow)> updated = [];
+        var loaded = context.ChangeTracker.Entries().Select(one => one.Entity)
+            .ToHashSet(ReferenceEqualityComparer.Instance);
+        using var lazily = ChildRows.NoteQueried(context, loaded);
+        List<(EntityChange<TState> Change, TRow Row)> updated = [];
         foreach (var (one, id) in newer.Zip(ids))
         {
             var row = existing.GetValueOrDefault(id);
@@ -40,6 +43,9 @@ internal sealed class RowMapper<TState, TRow>(
 
         // The application may have turned the automatic detection off.
         context.ChangeTracker.DetectChanges();
+        foreach (var (_, row) in updated)
+            await ChildRows.AddNewAsync(context.Entry(row), loaded, cancellationToken).ConfigureAwait(false);
+        UtcTimes.Apply(context);
         return updated;
     }
 
@@ -51,7 +57,7 @@ internal sealed class RowMapper<TState, TRow>(
         if (one.Change.IsDeleted)
         {
             if (existing is not null)
-                context.Remove(existing);
+                ChildRows.RemoveWithParts(context, existing);
             return;
         }
 

@@ -31,10 +31,58 @@ public sealed class ProjectedModelTests : IDisposable
         (await AskAsync("SELECT ParentId FROM Remark")).ShouldBe("a");
     }
 
-    [Fact]
-    public async Task ChildRows_ThatAShapedQueryLacks_AreRejected()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task ChildRows_WithTheirOwnKeys_AreAddedChangedAndRemoved(bool isOwned)
     {
-        await using var target = await StartAsync<Parent>(_ => { }, (row, _) => row.Lines = [new()], shape: rows => rows.IgnoreAutoIncludes());
+        await using var target = await StartAsync<Invoice>(
+            model => _ = isOwned ? model.Entity<Invoice>().OwnsMany(row => row.Items).HasKey(item => item.Id) : (object)model,
+            (row, notes) => row.Items = [.. notes.Select(note => new Item { Id = new(note[0], 0, 0, new byte[8]), Text = note })]);
+        await target.ApplyAsync("a=x,y");
+
+        await target.ApplyAsync("a=y2,z");
+
+        (await AskAsync("SELECT group_concat(Text) FROM (SELECT Text FROM Item ORDER BY Text)")).ShouldBe("y2,z");
+    }
+
+    [Fact]
+    public async Task Grandchildren_OfAnOptionalRelationship_AreReplacedWithTheirParents()
+    {
+        await using var target = await StartAsync<Folder>(
+            _ => { },
+            (row, notes) => row.Files = [.. notes.Select(note => new Document { Id = note, Pages = [new() { Id = $"{note}1" }] })]);
+        await target.ApplyAsync("a=x,y");
+
+        await target.ApplyAsync("a=y,z");
+
+        (await AskAsync("SELECT group_concat(Id) FROM (SELECT Id FROM Page ORDER BY Id)")).ShouldBe("y1,z1");
+        await target.ApplyAsync("a");
+        (await AskAsync("SELECT (SELECT count(*) FROM Page) + (SELECT count(*) FROM Document)")).ShouldBe("0");
+    }
+
+    [Fact]
+    public async Task ChildRows_ThatAreLoadedLazily_AreNotAddedAgain()
+    {
+        await using var target = await StartAsync<Folder>(
+            _ => { },
+            (row, notes) => row.Title = $"{notes[0]} {row.Files.Sum(file => file.Pages.Count)}",
+            db => db.UseSqlite(connection).UseLazyLoadingProxies(),
+            rows => rows.Include(row => row.Files));
+        await target.ApplyAsync("a=x");
+        await AskAsync("INSERT INTO Document (Id, FolderId) VALUES ('d', 'a'); INSERT INTO Page (Id, DocumentId) VALUES ('p', 'd')");
+
+        await target.ApplyAsync("a=y");
+
+        (await AskAsync("SELECT Title FROM Folder")).ShouldBe("y 1");
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task ChildRows_ThatAShapedQueryLacks_AreRejected(bool adds)
+    {
+        await using var target = await StartAsync<Parent>(_ => { }, (row, _) => row.Lines = adds ? [new()] : [], shape: rows => rows.IgnoreAutoIncludes());
         await target.ApplyAsync("a=");
 
         (await Should.ThrowAsync<InvalidOperationException>(target.ApplyAsync("a="))).Message.ShouldContain("Include(row => row.Lines)");
@@ -154,6 +202,41 @@ public sealed class ProjectedModelTests : IDisposable
     }
 
     public sealed record Remark(int Id);
+
+    public class Folder
+    {
+        public string Id { get; set; } = "";
+
+        public string? Title { get; set; }
+
+        public virtual List<Document> Files { get; set; } = [];
+    }
+
+    public class Document
+    {
+        public string Id { get; set; } = "";
+
+        public virtual List<Page> Pages { get; set; } = [];
+    }
+
+    public class Page
+    {
+        public string Id { get; set; } = "";
+    }
+
+    public sealed class Invoice
+    {
+        public required string Id { get; init; }
+
+        public List<Item> Items { get; set; } = [];
+    }
+
+    public sealed class Item
+    {
+        public Guid Id { get; set; }
+
+        public string? Text { get; set; }
+    }
 
     public class Proxied
     {

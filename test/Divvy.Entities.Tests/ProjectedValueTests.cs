@@ -3,6 +3,7 @@ using System.Text.Json.Serialization;
 using Divvy.Entities.Tests.Fixtures;
 using Divvy.TestKit;
 using Divvy.TestKit.Databases;
+using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
@@ -103,6 +104,58 @@ public sealed class ProjectedValueTests(Postgres postgres) : IClassFixture<Postg
     }
 
     [InstalledFact("initdb")]
+    public async Task Objects_HaveAllTheDataThatTheStoreWouldWrite()
+    {
+        await postgres.AskAsync("CREATE TABLE objects (id text PRIMARY KEY, position jsonb, hidden jsonb, free jsonb)");
+        await using var target = TargetOf("objects", _ => new
+        {
+            Position = (48.5, "north"),
+            Hidden = new Counter(7),
+            Free = new Dictionary<string, object> { ["a"] = 1 },
+        });
+
+        await target.ApplyAsync("a=");
+
+        (await postgres.AskAsync("SELECT position, hidden, free FROM objects")).ShouldBe("""{"Item1": 48.5, "Item2": "north"}|{"#count": 7}|{"a": 1}""");
+    }
+
+    [InstalledFact("initdb")]
+    public async Task WrappedTimes_AndCompositesWithOtherSpellings_KeepTheirValues()
+    {
+        await postgres.AskAsync("""
+            CREATE TYPE money_of AS (amount numeric, currency_code text);
+            CREATE TABLE wrapped (id text PRIMARY KEY, stay interval, began timestamp, price money_of)
+            """);
+        await using var target = TargetOf("wrapped", _ => new
+        {
+            Stay = JsonSerializer.SerializeToElement(TimeSpan.FromHours(36)),
+            Began = JsonSerializer.SerializeToElement(new DateTimeOffset(2027, 1, 4, 10, 0, 0, TimeSpan.FromHours(2))),
+            Price = new { Amount = 12.5m, CurrencyCode = "EUR" },
+        });
+
+        await target.ApplyAsync("a=");
+
+        (await postgres.AskAsync("SELECT extract(epoch FROM stay)::int, began, price FROM wrapped")).ShouldBe("129600|2027-01-04 08:00:00|(12.5,EUR)");
+    }
+
+    [InstalledFact("initdb")]
+    public async Task Time_WithAnOffset_ReachesItsRowThroughEntityFramework()
+    {
+        var due = new DateTimeOffset(2027, 1, 4, 9, 0, 0, TimeSpan.FromHours(9));
+        await using var target = new DirectTarget(projection => projection
+            .ToEntityFramework((Billing db) => db.Set<Bill>(), (row, notes) => (row.At, row.Reminders) = (due.AddDays(notes.Count), [due]))
+            .AddDbContext<Billing>(db => db.UseNpgsql($"{postgres.Connection};Database=billing")));
+        var context = target.Services.GetRequiredService<Billing>();
+        await context.Database.EnsureCreatedAsync();
+
+        await target.ApplyAsync("a=x");
+        await target.ApplyAsync("a=x,y");
+
+        var bill = await context.Set<Bill>().AsNoTracking().SingleAsync();
+        (bill.At, bill.Reminders.Single()).ShouldBe((due.AddDays(2), due));
+    }
+
+    [InstalledFact("initdb")]
     public async Task Value_ThatDoesNotFit_IsRejected_AndNeverCutOrRounded()
     {
         await postgres.AskAsync("CREATE DOMAIN code AS varchar(2)");
@@ -189,6 +242,25 @@ public sealed class ProjectedValueTests(Postgres postgres) : IClassFixture<Postg
 
     /// <summary>PostgreSQL keeps microseconds.</summary>
     private DateTime Time() => new(random.NextInt64(TimeSpan.TicksPerDay, DateTime.MaxValue.Ticks - TimeSpan.TicksPerDay) / 10 * 10);
+
+    public sealed class Bill
+    {
+        public required string Id { get; init; }
+
+        public DateTimeOffset? At { get; set; }
+
+        public List<DateTimeOffset> Reminders { get; set; } = [];
+    }
+
+    public sealed class Billing(DbContextOptions<Billing> options) : DbContext(options)
+    {
+        protected override void OnModelCreating(ModelBuilder modelBuilder) => modelBuilder.AddProjectionVersions().Entity<Bill>();
+    }
+
+    private sealed class Counter(int count)
+    {
+        public int Next() => count + 1;
+    }
 
     private sealed class Shapes
     {

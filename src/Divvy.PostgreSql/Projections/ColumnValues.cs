@@ -61,13 +61,21 @@ internal sealed class ColumnValues(RowShape shape, NpgsqlParameterCollection par
         (DateTimeOffset time, "timestamp") => (WithoutZone(time.UtcDateTime), column),
         (DateTime { Kind: not DateTimeKind.Unspecified } time, "timestamptz") => (time.ToUniversalTime(), column),
         (DateTime time, "timestamp" or "timestamptz") => (WithoutZone(time), "timestamp"),
-        _ => (TextOf(value), "text"),
+        _ => ConvertJson(shape.ToJson(value), column),
     };
 
-    private string? TextOf(object value)
+    /// <summary>PostgreSQL would read the days of a duration as a fraction, and ignore the offset of a time.</summary>
+    private (object? Value, string Type) ConvertJson(JsonElement json, string column)
     {
-        var json = shape.ToJson(value);
-        return json.ValueKind is JsonValueKind.String or JsonValueKind.Null ? json.GetString() : json.GetRawText();
+        if (json.ValueKind is not (JsonValueKind.String or JsonValueKind.Null))
+            return (json.GetRawText(), "text");
+        var text = json.GetString();
+        var isSpan = column is "interval" && text?.Count(':') == 2;
+        if (isSpan && TimeSpan.TryParseExact(text, "c", CultureInfo.InvariantCulture, out var span))
+            return Convert(span, column);
+        var hasZone = column is "timestamp" && text is not null && json.TryGetDateTime(out var time)
+            && time.Kind != DateTimeKind.Unspecified;
+        return hasZone ? Convert(json.GetDateTimeOffset(), column) : (text, "text");
     }
 
     private string AddArray(IEnumerable list, TableColumn column)

@@ -1,32 +1,55 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using Divvy.Client.Calls;
+using Divvy.Client.Calls.Json;
 
 namespace Divvy.PostgreSql.Projections;
 
 /// <summary>The properties of the rows that a mapping returns. The attributes of System.Text.Json rename, ignore and
-/// convert them. Thread-safe.</summary>
+/// convert them. An object in a column has all the data that the store would write. Thread-safe.</summary>
 internal sealed class RowShape
 {
+    /// <summary>PostgreSQL has types for these, so no converter of the store may change their form.</summary>
+    private static readonly Type[] scalars =
+    [
+        typeof(bool), typeof(char), typeof(string), typeof(Guid), typeof(sbyte), typeof(byte), typeof(short),
+        typeof(ushort), typeof(int), typeof(uint), typeof(long), typeof(ulong), typeof(float), typeof(double),
+        typeof(decimal), typeof(DateTime), typeof(DateTimeOffset), typeof(DateOnly), typeof(TimeOnly), typeof(TimeSpan),
+    ];
+
     private readonly JsonSerializerOptions json;
     private readonly JsonSerializerOptions composites;
     private readonly JsonTypeInfo type;
     private readonly JsonPropertyInfo[] properties;
 
+    /// <param name="row">The type of the rows.</param>
+    /// <param name="store">The store's serializer, whose converters apply; null: it is not known yet.</param>
     [RequiresUnreferencedCode("The rows are read by reflection.")]
     [RequiresDynamicCode("The rows are read by reflection.")]
-    public RowShape(Type row)
+    public RowShape(Type row, IShardCallSerializer? store = null)
     {
-        json = new(JsonSerializerOptions.Default)
+        var plain = new JsonSerializerOptions(JsonSerializerOptions.Default)
         {
             NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals,
+            // A private field can refer to the object's parent.
+            ReferenceHandler = ReferenceHandler.IgnoreCycles,
             Converters = { new JsonStringEnumConverter(), new ByteaConverter() },
         };
-        composites = new(json) { Converters = { new IntervalConverter() } };
-        json.MakeReadOnly();
-        composites.MakeReadOnly();
-        type = json.GetTypeInfo(row);
+        var intervals = new JsonSerializerOptions(plain) { Converters = { new IntervalConverter() } };
+        var converters = (store as JsonCallSerializer)?.Options.Converters ?? [];
+        foreach (var converter in converters.Where(one => !scalars.Any(one.CanConvert)))
+        {
+            plain.Converters.Add(converter);
+            intervals.Converters.Add(converter);
+        }
+
+        json = StateResolver.ExtendForExport(plain);
+        composites = StateResolver.ExtendForExport(intervals);
+        // The columns are the row's properties, and not its private fields.
+        type = StateResolver.WithFallback(plain).GetTypeInfo(row);
         properties = [.. type.Properties.Where(property => property.Get is not null)];
     }
 
@@ -39,7 +62,23 @@ internal sealed class RowShape
         JsonSerializer.SerializeToElement(value, json.GetTypeInfo(value.GetType()));
 
     /// <summary>JSON whose members PostgreSQL parses as the fields of a composite type.</summary>
-    public string ToComposite(object value) => JsonSerializer.Serialize(value, composites.GetTypeInfo(value.GetType()));
+    public string ToComposite(object value)
+    {
+        var node = JsonSerializer.SerializeToNode(value, composites.GetTypeInfo(value.GetType()));
+        foreach (var members in (node is JsonArray list ? [.. list] : new[] { node }).OfType<JsonObject>())
+            AddSpellings(members);
+        return node?.ToJsonString() ?? "null";
+    }
+
+    /// <summary>PostgreSQL matches names exactly, and skips the members that it does not know.</summary>
+    private static void AddSpellings(JsonObject members)
+    {
+        foreach (var (name, value) in members.ToList())
+        {
+            members.TryAdd(name.ToLowerInvariant(), value?.DeepClone());
+            members.TryAdd(JsonNamingPolicy.SnakeCaseLower.ConvertName(name), value?.DeepClone());
+        }
+    }
 
     private object? ValueOf(object row, JsonPropertyInfo property)
     {

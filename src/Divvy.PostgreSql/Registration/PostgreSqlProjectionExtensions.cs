@@ -1,7 +1,9 @@
 using System.Diagnostics.CodeAnalysis;
+using Divvy.Client.Storage;
 using Divvy.Entities;
 using Divvy.PostgreSql;
 using Divvy.PostgreSql.Projections;
+using Microsoft.Extensions.Options;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -33,22 +35,32 @@ public static class PostgreSqlProjectionExtensions
         ArgumentException.ThrowIfNullOrWhiteSpace(table);
         ArgumentNullException.ThrowIfNull(map);
         ArgumentException.ThrowIfNullOrWhiteSpace(keyColumn);
-        var shape = new RowShape(typeof(TRow));
-        if (shape.Names.Count == 0)
+        if (new RowShape(typeof(TRow)).Names.Count == 0)
             throw new ArgumentException("A row needs properties, as in new { order.Total }.", nameof(map));
 
         // The container disposes the connections.
         var serviceKey = new object();
         builder.Services.AddKeyedSingleton(serviceKey, (services, _) =>
         {
+            var space = builder.FullName[..builder.FullName.IndexOf('/', StringComparison.Ordinal)];
+            var store = services.GetRequiredService<IOptionsMonitor<ShardStoreOptions>>().Get(space);
+            return new RowShape(typeof(TRow), store.Serializer);
+        });
+        builder.Services.AddKeyedSingleton(serviceKey, (services, _) =>
+        {
+            var shape = services.GetRequiredKeyedService<RowShape>(serviceKey);
             var source = PostgreSqlEngineFactory.FindSource(services, connection, "projection")
                 ?? throw new InvalidOperationException(
                     $"The projection {builder.FullName} has no database: pass a connection, or register an"
                         + " NpgsqlDataSource.");
             return new ProjectedTable(source, builder.FullName, table, keyColumn, shape);
         });
-        return builder.To(services => new TableProjection<TState>(
-            services.GetRequiredKeyedService<ProjectedTable>(serviceKey),
-            (key, state) => shape.ValuesOf(map(key, state))));
+        return builder.To(services =>
+        {
+            var shape = services.GetRequiredKeyedService<RowShape>(serviceKey);
+            return new TableProjection<TState>(
+                services.GetRequiredKeyedService<ProjectedTable>(serviceKey),
+                (key, state) => shape.ValuesOf(map(key, state)));
+        });
     }
 }

@@ -14,6 +14,7 @@ builder.AddShardNode("shop").Services.AddEntity<Counter>().AddEntity<Cart>().Add
 builder.Services.AddEntity<Worker>();
 #if !VERSION_0_2
 builder.Services.AddEffect<Jobs>();
+Prices.Add(builder.Services, builder.Configuration["prices"]);
 if (builder.Configuration["table"] is { } table)
     builder.Services.AddProjection<Counter>(table).ToPostgreSql(table, (_, count) => new { count }, builder.Configuration["CONNECTION"]);
 #endif
@@ -38,6 +39,7 @@ app.MapPost("/fill", (string kind, int count) => TurnLoad.FillAsync(entities, ki
 app.MapPost("/counters", (int count) => Parallel.ForAsync(
     0, count, new ParallelOptions { MaxDegreeOfParallelism = 512 }, async (key, token) => await entities.Get<Counter>($"key-{key}").AddAsync(token)));
 #if !VERSION_0_2
+Prices.Map(app, entities);
 app.MapGet("/projections/{name}", (string name) => entities.GetProjectionStatusAsync(name));
 #endif
 app.MapGet("/finished", () => Worker.Finished);

@@ -28,6 +28,9 @@ internal static class TurnLoad
             "reads" => key => entities.Get<Cart>(key).CountAsync(),
             "transfers" => key => entities.Get<Order>(key).TransferAsync(),
             "effects" or "timers" or "messages" => key => entities.Get<Worker>(key).StartAsync(kind, 1),
+#if !VERSION_0_2
+            "prices" => key => entities.Get<EuroProduct>(key).RaiseAsync(),
+#endif
             _ => key => entities.Get<Order>(key).RelayAsync(),
         };
         var watch = Stopwatch.StartNew();

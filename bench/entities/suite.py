@@ -9,6 +9,7 @@ usage: bench/run.py entities build                            builds it for this
                                                               the time for each item of a backlog of effects, timers or messages
        bench/run.py entities database [ROUNDS [SECONDS]]      durable writes to the PostgreSQL in CONNECTION, beside the release
        bench/run.py entities fill [ENTITIES [SECONDS]]        stored bytes and writes while a new projection fills; needs psql and a URL in CONNECTION
+       bench/run.py entities rewrite [ENTITIES [SHARE]]       calls per second while 'divvy shapes rewrite' runs, and a node is killed
        bench/run.py entities backlog [SENDERS [MS]]           one slow receiver, whose owner is stopped halfway
        bench/run.py entities keyed [RATE [SECONDS [NODES]]]   requests with new idempotency keys to one entity
        bench/run.py entities crash [ORDERS]                   two tenants repeat their orders while a node is killed
@@ -28,7 +29,7 @@ of them during the fill, for at most SECONDS (default: 60), and compares that wi
 Further settings come from the environment, such as Divvy__Entities__MaxIdempotencyBytes. Run nothing else meanwhile.
 """
 import concurrent.futures, contextlib, http.client, itertools, json, os, re, statistics, subprocess, sys, time, urllib.request
-from harness.builds import RELEASE, app_directory, build_app
+from harness.builds import DIVVY, RELEASE, app_directory, build_app
 from harness.cluster import Cluster
 from harness.comparing import report_ratio, take_turns
 from harness.network import free_port, opener, until
@@ -262,6 +263,49 @@ def fill(count=1_000_000, seconds=60):
     sys.exit(0 if rows == max(count, 1000) else "rows are missing")
 
 
+def rewrite(count=1_000_000, share=15):
+    """Each call raises a price by one cent, so the sum of all prices shows a lost or doubled update."""
+    keys, calls = min(count, 10_000), [0]
+
+    def raise_prices(seconds=2):
+        made, elapsed = running.nodes[0].ask(f"/turns?kind=prices&keys={keys}&seconds={seconds}", "POST")
+        calls[0] += made
+        return made / elapsed
+
+    def divvy(*words):
+        return [DIVVY, "shapes", *words, "-n", "shop", "--server", f"http://127.0.0.1:{running.nodes[0].admin}"]
+
+    settings = ["--prices=cents", "--Divvy:Node:SessionTtl=12s", f"--Divvy:Store:MaxBytes={8 << 30}"]
+    with Cluster(3, program_of("current"), settings) as running:
+        running.start_all()
+        running.nodes[0].ask(f"/prices?count={count}", "POST")
+        for node in running.nodes:
+            node.stop()
+        running.flags[0] = "--prices=euros"
+        running.start_all()
+        raise_prices(30)
+        before = [raise_prices() for _ in range(10)]
+        began = time.monotonic()
+        command = subprocess.Popen(divvy("rewrite", "--share", str(share)))
+        during = [raise_prices() for _ in range(20) if command.poll() is None]
+        assert command.poll() is None, "the rewrite has ended before the kill; use more entities"
+        running.nodes[2].stop()
+        raise_prices()
+        running.start(running.nodes[2])
+        running.wait_until_balanced()
+        raise_prices(20)
+        while command.poll() is None:
+            during.append(raise_prices())
+        elapsed = time.monotonic() - began
+        after = [raise_prices() for _ in range(10)]
+        counts = subprocess.check_output(divvy("migrations"), text=True)
+        cents = running.nodes[0].ask(f"/prices?count={count}")
+    without = statistics.median(before + after)
+    print(f"{count} entities in {elapsed:.0f} s; {statistics.median(during):.0f} calls per second, {statistics.median(during) / without:.2f} x the rate without")
+    assert command.returncode == 0 and "In the state of Product: 0." in counts, counts
+    assert cents == count + calls[0], f"the prices add up to {cents} cents instead of {count + calls[0]}"
+
+
 def backlog(senders=10_000, ms=20):
     with cluster() as nodes:
         pid = nodes[0].ask("/owner/mail", "POST")
@@ -324,4 +368,4 @@ def crash(orders=600):
         assert paid == charged, "the charges differ from the responses"
 
 
-COMMANDS = {command.__name__: command for command in (build, turns, close, work, due, database, fill, backlog, keyed, crash)}
+COMMANDS = {command.__name__: command for command in (build, turns, close, work, due, database, fill, rewrite, backlog, keyed, crash)}

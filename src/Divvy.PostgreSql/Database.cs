@@ -32,6 +32,10 @@ internal sealed class Database(IPrimarySource source) : IDisposable
     /// <inheritdoc cref="IPrimarySource.ReturnAsync"/>
     public ValueTask ReturnAsync(NpgsqlConnection connection) => source.ReturnAsync(connection);
 
+    /// <inheritdoc cref="IPrimarySource.TryReplaceUser"/>
+    public bool TryReplaceUser(NpgsqlConnection connection, Exception failure) =>
+        source.TryReplaceUser(connection, failure);
+
     /// <summary>After a failover, pooled connections can still lead to the former primary.</summary>
     public void Observe(Exception failure)
     {

@@ -24,6 +24,10 @@ internal static class Failures
             error ?? cause);
     }
 
+    /// <summary>The statement was rolled back, and a retry gets a connection of the next user.</summary>
+    public static ShardStoreException FormerUser(Exception cause) =>
+        new(ShardStoreFailure.Unavailable, "The PostgreSQL user has been replaced.", cause);
+
     public static ShardStoreException SchemaChanged(string table) =>
         new(ShardStoreFailure.Refused, $"The store's table '{table}' in PostgreSQL must have exactly one row.");
 
@@ -53,6 +57,9 @@ internal static class Failures
         ],
         text => error.MessageText.StartsWith(text, StringComparison.Ordinal));
 
+    private static bool IsOfUnknownTenant(string text) =>
+        text is "Tenant or user not found" || text.StartsWith("(ENOTFOUND) tenant/user", StringComparison.Ordinal);
+
     private static (ShardStoreFailure, string) Describe(PostgresException error) => error.SqlState switch
     {
         PostgresErrorCodes.InvalidPassword => (ShardStoreFailure.Refused, "PostgreSQL rejected the user or password"),
@@ -61,7 +68,7 @@ internal static class Failures
         PostgresErrorCodes.ProtocolViolation when FindPoolerSetting(error) is { } setting =>
             (ShardStoreFailure.Refused, $"The connection pooler rejected the connection: {setting}"),
         // Supabase's pooler reports a wrong user or host as an internal error.
-        PostgresErrorCodes.InternalError when error.MessageText is "Tenant or user not found" =>
+        PostgresErrorCodes.InternalError when IsOfUnknownTenant(error.MessageText) =>
             (ShardStoreFailure.Refused, "The connection pooler does not know the tenant or user"),
         ['2', '8', ..] =>
             (ShardStoreFailure.Refused, "PostgreSQL does not let this user log in: check the role and pg_hba.conf"),

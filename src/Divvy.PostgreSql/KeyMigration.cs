@@ -108,9 +108,24 @@ internal sealed class KeyMigration(Statements sql, NpgsqlConnection connection)
         return rows[0];
     }
 
+    /// <summary>Runs a statement that allows no transaction, without the session's <c>statement_timeout</c>.</summary>
+    /// <remarks>A pooler keeps one batch on one session, and the barriers restore the timeout after a failure too.
+    /// </remarks>
     private async Task RunLongAsync(string statement, CancellationToken cancellationToken)
     {
-        using var command = new NpgsqlCommand(statement, connection) { CommandTimeout = LongTimeoutSeconds };
-        await command.ExecuteNonQueryAsync(cancellationToken).ConfigureAwait(false);
+        var limit = await connection.QueryAsync("SHOW statement_timeout", row => row.GetString(0))
+            .ConfigureAwait(false);
+        using var batch = connection.CreateBatch();
+        batch.Timeout = LongTimeoutSeconds;
+        batch.EnableErrorBarriers = true;
+        batch.BatchCommands.Add(new(statement));
+        if (limit is not ["0"])
+        {
+            batch.BatchCommands.Insert(0, new NpgsqlBatchCommand("SET statement_timeout = 0"));
+            batch.BatchCommands.Add(
+                new("SELECT set_config('statement_timeout', $1, false)") { Parameters = { Of(limit[0]) } });
+        }
+
+        await batch.ExecuteNonQueryAsync(cancellationToken).ConfigureAwait(false);
     }
 }

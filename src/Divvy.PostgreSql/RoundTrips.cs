@@ -186,7 +186,8 @@ internal sealed class RoundTrips<TRequest, TResult>(Database database, IRoundTri
         {
             if (cause is TimeoutException)
                 timeout.NoteTimeout();
-            failure = Failures.Of(cause, trip.Writes);
+            var isOfFormerUser = database.TryReplaceUser(connection, cause);
+            failure = isOfFormerUser ? Failures.FormerUser(cause) : Failures.Of(cause, trip.Writes);
             database.Observe(cause);
         }
 

@@ -41,6 +41,25 @@ public sealed class ProjectedValueTests(Postgres postgres) : IClassFixture<Postg
     }
 
     [InstalledFact("initdb")]
+    public async Task NamedConnection_WhoseUserIsDropped_TakesTheNextOne()
+    {
+        await postgres.AskAsync("""
+            CREATE ROLE red SUPERUSER LOGIN PASSWORD 'r'; CREATE ROLE white SUPERUSER LOGIN PASSWORD 'w';
+            CREATE TABLE inherited (id text PRIMARY KEY, note text)
+            """);
+        using var configuration = new ConfigurationManager { ["ConnectionStrings:shop"] = $"{postgres.Connection};Username=red;Password=r" };
+        await using var target = new DirectTarget(projection => projection
+            .ToPostgreSql("inherited", (_, notes) => new { Note = notes[0] }, "shop").AddSingleton<IConfiguration>(configuration));
+        await target.ApplyAsync("ann=1");
+
+        configuration["ConnectionStrings:shop"] = $"{postgres.Connection};Username=white;Password=w";
+        await postgres.AskAsync("REASSIGN OWNED BY red TO white; DROP OWNED BY red; DROP ROLE red");
+
+        await Eventually.Until(async () => await Record.ExceptionAsync(() => target.ApplyAsync("ann=2")) is null, "a batch");
+        (await postgres.AskAsync("SELECT note FROM inherited")).ShouldBe("2");
+    }
+
+    [InstalledFact("initdb")]
     public async Task RandomNumbers_InEachFittingColumn_ComeBackEqual()
     {
         await CheckAsync(() => (byte)random.Next(), value => (decimal)value, "smallint", "integer", "bigint", "numeric");

@@ -108,6 +108,26 @@ public sealed partial class MigrationTests(Postgres postgres) : IClassFixture<Po
     }
 
     [InstalledFact("initdb")]
+    public async Task Migration_ThatOutlastsTheStatementTimeout_Completes_AndRestoresTheTimeout()
+    {
+        await schema.CreateAsync(2);
+        await FillAsync(5000);
+        await using var source = NpgsqlDataSource.Create($"{postgres.Connection};Options=-c statement_timeout=3s");
+        await using var migrating = await source.OpenConnectionAsync();
+        await using var writer = await source.OpenConnectionAsync();
+        await writer.RunTransactionAsync(["BEGIN", $"LOCK TABLE {schema.Name}.entries IN ROW EXCLUSIVE MODE"]);
+
+        var migration = new KeyMigration(new(schema.Name), migrating) { MayTakeLong = true }.TryAsync(default);
+        var isLate = $"SELECT now() - query_start > interval '4 s' FROM pg_stat_activity WHERE pid = {migrating.ProcessID}";
+        await Eventually.Until(async () => await postgres.AskAsync(isLate) == "t", "the end of the timeout");
+        await writer.RunTransactionAsync(["COMMIT"]);
+
+        (await migration).ShouldBeNull();
+        await schema.ShouldBeCurrentAsync();
+        (await migrating.QueryAsync("SHOW statement_timeout", row => row.GetString(0))).ShouldBe(["3s"]);
+    }
+
+    [InstalledFact("initdb")]
     public async Task Start_WithALargeTableOfSchema1_LacksOnlyTheIndexOfTheGuide()
     {
         await schema.CreateAsync(1);

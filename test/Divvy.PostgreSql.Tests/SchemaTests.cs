@@ -98,6 +98,7 @@ public sealed class SchemaTests(Postgres postgres) : IClassFixture<Postgres>, IA
 
     [Theory]
     [InlineData("Tenant or user not found", ShardStoreFailure.Refused)]
+    [InlineData("(ENOTFOUND) tenant/user postgres.shop not found", ShardStoreFailure.Refused)]
     [InlineData("could not read block", ShardStoreFailure.Unavailable)]
     public void InternalError_IsAnOutage_UnlessSupabaseRejectsTheUser(string text, ShardStoreFailure expected) =>
         Failures.Of(new Npgsql.PostgresException(text, "FATAL", "FATAL", "XX000"), isWriteSent: false).Failure.ShouldBe(expected);

@@ -14,6 +14,10 @@ internal interface IPrimarySource : IDisposable
     /// <summary>Takes back a connection that works.</summary>
     ValueTask ReturnAsync(NpgsqlConnection connection) => connection.DisposeAsync();
 
+    /// <summary>Whether a statement was denied to a user that the connection string no longer has. Later connections
+    /// then have the new one.</summary>
+    bool TryReplaceUser(NpgsqlConnection connection, Exception failure) => false;
+
     /// <summary>Forgets the idle connections, and which host is the primary.</summary>
     void Reset();
 }

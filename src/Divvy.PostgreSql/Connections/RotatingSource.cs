@@ -2,8 +2,8 @@ using Npgsql;
 
 namespace Divvy.PostgreSql.Connections;
 
-/// <summary>Connections whose user and password can change. When the database rejects a connection, this class reads
-/// the connection string again, and retries if it has other credentials. Thread-safe.</summary>
+/// <summary>Connections whose user and password can change. When the database rejects a connection or denies a
+/// statement, this class reads the connection string again, and takes its credentials. Thread-safe.</summary>
 /// <remarks>It takes nothing else from the new string, because owners must not write what they have loaded from one
 /// database to another.</remarks>
 /// <param name="settings">The connection string at the start. This class changes it.</param>
@@ -35,6 +35,17 @@ internal sealed class RotatingSource(
     }
 
     public NpgsqlConnection? OpenBlocking() => current.OpenBlocking();
+
+    /// <remarks>The sessions of a user that was dropped stay open, without any privilege.</remarks>
+    public bool TryReplaceUser(NpgsqlConnection connection, Exception failure)
+    {
+        var isDenied = (failure as PostgresException)?.SqlState
+            is PostgresErrorCodes.InsufficientPrivilege or PostgresErrorCodes.UndefinedObject;
+        if (!isDenied || TryRead() is not { } latest || latest.Username == connection.UserName)
+            return false;
+        UseCredentialsOf(latest);
+        return true;
+    }
 
     public void Reset()
     {

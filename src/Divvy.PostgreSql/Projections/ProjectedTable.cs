@@ -75,6 +75,7 @@ internal sealed class ProjectedTable(
                 throw;
             }
 
+            source.TryReplaceUser(connection, failure);
             await connection.DisposeAsync().ConfigureAwait(false);
             if (failure is PostgresException { SqlState: PostgresErrorCodes.ReadOnlySqlTransaction })
                 source.Reset();

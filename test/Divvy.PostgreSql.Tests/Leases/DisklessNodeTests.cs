@@ -85,6 +85,21 @@ public sealed class DisklessNodeTests(Postgres postgres) : IClassFixture<Postgre
     }
 
     [InstalledFact("initdb")]
+    public async Task User_ThatIsDroppedAfterItsSuccessorHasArrived_FailsNoWrite()
+    {
+        await postgres.AskAsync($"""
+            CREATE ROLE {schema} SUPERUSER LOGIN PASSWORD 'old'; CREATE ROLE {schema}_next SUPERUSER LOGIN PASSWORD 'new'
+            """);
+        var node = await StartAsync($"Store:ConnectionString={ConnectionWith("old")}");
+        (await node.AddAsync()).ShouldBe(1);
+
+        node.Configuration["Divvy:Store:ConnectionString"] = $"{ConnectionWith("new")};Username={schema}_next";
+        await postgres.AskAsync($"REASSIGN OWNED BY {schema} TO {schema}_next; DROP OWNED BY {schema}; DROP ROLE {schema}");
+
+        (await node.AddAsync()).ShouldBe(2);
+    }
+
+    [InstalledFact("initdb")]
     public async Task Password_ThatReachesItsFileAfterTheLeaseHasEnded_NeedsNoRestart()
     {
         using var directory = new TempDirectory();

@@ -100,7 +100,7 @@ backup:
   keep: 14
   # Where the values are: store or postgresql. Default: postgresql for nodes without volumes, and otherwise store.
   engine: ""
-  # For the store, that of deploy/Dockerfile, which servers use by default. For PostgreSQL, one with pg_dump.
+  # For the store, that of deploy/Dockerfile, which servers use by default. For PostgreSQL, one of its version.
   image: ""
   # A Secret with environment variables: DIVVY_TOKEN, or PGHOST and the like. Default: the release's name with -backup.
   secret: ""

@@ -46,6 +46,27 @@ public sealed partial class ScheduledBackupTests
         (await site.RunAsync($"mv divvy-*.dump backup.dump; {Recipe.Under("Verifying a backup")[1]}")).ShouldMatch(BillingSite.DueTimer);
     }
 
+    [InstalledFact("helm", "initdb")]
+    public async Task CronJob_WhoseDumpNeedsANewerServer_Fails_AndDeletesNoOlderDump()
+    {
+        await using var postgres = new Postgres();
+        await postgres.InitializeAsync();
+        await using var site = new BillingSite(postgres, hasDisk: false);
+        await RenderAsync(site, "nodes.discovery=database");
+        await site.StartWithDueTimerAsync();
+        await site.RunAsync("""
+            touch divvy-20010101T000000Z.dump
+            mkdir newer
+            printf '#!/bin/sh\n%s "$@" && echo "SET later_timeout = 0;"' "$(command -v pg_restore)" >newer/pg_restore
+            chmod +x newer/pg_restore
+            """);
+
+        var said = await site.RunAsync("! PATH=$PWD/newer:$PATH BACKUP_KEEP=1 sh backup.sh");
+
+        said.ShouldContain("Use the pg_dump of the server's own version");
+        (await site.RunAsync("ls divvy-*.dump")).Split('\n').Length.ShouldBe(2);
+    }
+
     [InstalledFact("systemd-analyze")]
     public async Task Service_DeletesOldBackups_OnlyAfterItHasSavedANewOne()
     {

@@ -35,6 +35,13 @@ save_postgresql() {
   pg_restore --file /dev/null "$1"
 }
 
+# Every restore begins with the settings of its own version, which an older server may not know.
+require_restorable() {
+  settings=$(pg_restore --file - --use-list /dev/null "$1")
+  printf 'BEGIN;\n%s\nROLLBACK;\n' "$settings" | psql --no-password -Xq -v ON_ERROR_STOP=1 >/dev/null ||
+    fail "$PWD/$1 is saved, but this server could not restore it. Use the pg_dump of the server's own version"
+}
+
 case ${BACKUP_KEEP:-} in '' | 0* | *[!0-9]*) fail "BACKUP_KEEP must be a number from 1" ;; esac
 case ${BACKUP_ENGINE:-} in
   store) suffix=db ;;
@@ -51,6 +58,7 @@ name=divvy-$(date -u +%Y%m%dT%H%M%SZ).$suffix
 "save_$BACKUP_ENGINE" "$unfinished/$name"
 mv "$unfinished/$name" "$name"
 sync "$name" .
+[ "$BACKUP_ENGINE" = store ] || require_restorable "$name"
 
 # The new file stays even if the clock has gone back.
 printf '%s\n' divvy-????????T??????Z."$suffix" | grep -Fvx "$name" | sort -r | tail -n "+$BACKUP_KEEP" | xargs rm -f

@@ -65,8 +65,10 @@ public sealed class QuarantineCommandTests
         await ReceivedAsync(instance, "ann", 0);
     }
 
-    [Fact]
-    public async Task Import_IntoAnotherCluster_KeepsTheWorkParked_UntilItIsRetried()
+    [Theory]
+    [InlineData("entities retry-all --yes")]
+    [InlineData("quarantine release ann")]
+    public async Task Import_IntoAnotherCluster_KeepsTheWorkParked_UntilItIsRetried(string command)
     {
         await using var first = await StartAsync();
         await ParkAsync(first);
@@ -79,7 +81,7 @@ public sealed class QuarantineCommandTests
         await second.RunAsync("ns resume default");
 
         await SeeAsync(second, "entities status", "parked +1 +message +Mailbox +Put +Quarantined");
-        await second.RunAsync("entities retry-all --yes");
+        await second.RunAsync(command);
         await ReceivedAsync(instance, "ann", 1);
     }
 

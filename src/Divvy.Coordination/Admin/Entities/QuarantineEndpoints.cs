@@ -1,6 +1,7 @@
 using Divvy.Access.Roles;
 using Divvy.Ownership.Containment;
 using Divvy.Rpc.Sharding;
+using Divvy.StorageFormats;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -24,6 +25,23 @@ internal sealed class QuarantineEndpoints(AdminServices services)
             .Describe<WorkChanged>(AdminRules.Release, Tag, "Releases key=, and retries the work that was parked.");
     }
 
+    /// <summary>An import brings the work that a quarantine has parked, but not the record of its crashes.</summary>
+    private static async Task<List<EntityItem>> RequireImportedAsync(
+        QuarantinedWork held, string unknown, CancellationToken cancel)
+    {
+        List<EntityItem> parked;
+        try
+        {
+            parked = await held.ListAsync(cancel).ConfigureAwait(false);
+        }
+        catch (AdminException failure)
+        {
+            throw AdminException.NotFound($"{unknown}, and its parked work could not be listed: {failure.Message}");
+        }
+
+        return parked.Count > 0 ? parked : throw AdminException.NotFound(unknown);
+    }
+
     private CrashRecord RecordOf(string space) =>
         services.Mirror.Current.Cluster.CrashesOf(services.Find(space).Name).Record;
 
@@ -33,14 +51,21 @@ internal sealed class QuarantineEndpoints(AdminServices services)
         if (key is null)
             throw AdminException.BadRequest("the query needs key=");
         var work = RecordOf(ns).Suspects.Select(suspect => suspect.Work).Where(one => one?.Key == key).ToList();
-        if (work.Count == 0)
-            throw AdminException.NotFound($"nothing of '{key}' is quarantined in {ns}");
-
-        // Listed first, so that an owner which is unavailable leaves the quarantine in place.
         var held = new QuarantinedWork(services, ns, key);
-        var parked = work.Exists(one => one.CanBeParked) ? await held.ListAsync(cancel).ConfigureAwait(false) : [];
-        await services.Crashes.ChangeAsync(ns, record => CrashPolicy.Release(record, key, NowMs), cancel)
-            .ConfigureAwait(false);
+        List<EntityItem> parked;
+        if (work.Count == 0)
+        {
+            var unknown = $"nothing of '{key}' is quarantined in {ns}";
+            parked = await RequireImportedAsync(held, unknown, cancel).ConfigureAwait(false);
+        }
+        else
+        {
+            // Listed first, so that an owner which is unavailable leaves the quarantine in place.
+            parked = work.Exists(one => one.CanBeParked) ? await held.ListAsync(cancel).ConfigureAwait(false) : [];
+            await services.Crashes.ChangeAsync(ns, record => CrashPolicy.Release(record, key, NowMs), cancel)
+                .ConfigureAwait(false);
+        }
+
         await held.RetryAsync(parked, cancel).ConfigureAwait(false);
         return Results.Json(new WorkChanged(parked.Count, null), EntityJson.Default.WorkChanged);
     }

@@ -73,8 +73,11 @@ internal static class NamespaceCommand
                 var space = call.Parsed.GetRequiredValue(name);
                 var pauses = new PauseClient(call with { Namespace = space }, TimeProvider.System);
                 var pause = await pauses.PauseAsync(new(call.Parsed.GetValue(writes)), cancel);
-                call.Say(
-                    await pauses.ConfirmAsync(pause, cancel), $"Paused. Run 'divvy ns resume {space}' to continue.");
+                var kept = pause.Paused is "writes" && !call.Parsed.GetValue(writes)
+                    ? " Its writes stay paused too."
+                    : "";
+                var text = $"Paused.{kept} Run 'divvy ns resume {space}' to continue.";
+                call.Say(await pauses.ConfirmAsync(pause, cancel), text);
             });
     }
 

@@ -24,8 +24,7 @@ internal sealed class ValueImport(AdminCall call, TransferRun run)
         await using var copy = input.CanSeek ? null : await ValueFiles.CopyAsync(input, path, cancel);
         var work = pauses ? new PendingWork(call.Namespace, DateTimeOffset.UtcNow) : null;
         var file = new ImportFile(copy ?? input, ValueFiles.NameOf(path), work);
-        if (pauses)
-            await PauseAsync(call, cancel);
+        var pause = pauses ? await ImportPause.BeginAsync(call, cancel) : null;
         var run = new TransferRun(call.Console, "Imported", timeout, TimeProvider.System);
         var import = new ValueImport(call, run);
         try
@@ -45,6 +44,8 @@ internal sealed class ValueImport(AdminCall call, TransferRun run)
             throw new CommandException(
                 ExitCode.Failed, $"{failure.Message}. {TransferRun.Values(run.Count)} had been imported", failure);
         }
+        if (pause is not null)
+            await pause.AllowWritesAsync(cancel);
         var skipped = import.expired == 0 ? "" : $", and skipped {TransferRun.Values(import.expired)} that had expired";
         var paused = work?.ToView();
         call.Say(new { Values = run.Count, Expired = import.expired, Paused = paused }, $"{run.Summarize()}{skipped}.");
@@ -55,15 +56,6 @@ internal sealed class ValueImport(AdminCall call, TransferRun run)
                 "Warning: the file does not say whether it is complete, like the exports of version 0.3.0 and earlier."
                     + $" Check that its source had {TransferRun.Values(file.Count)}.");
         }
-    }
-
-    private static async Task PauseAsync(AdminCall call, CancellationToken cancel)
-    {
-        var pauses = new PauseClient(call, TimeProvider.System);
-        var pause = await pauses.PauseAsync(new(Writes: true), cancel);
-        // The pause outlasts a failure of the import.
-        call.Note($"Paused the writes and the work of {call.Namespace}.");
-        await pauses.ConfirmAsync(pause, cancel);
     }
 
     private async Task CheckAsync(IEnumerable<ImportFile.Sample> samples, CancellationToken cancel)

@@ -128,7 +128,7 @@ internal static class ValuesCommand
 
     private static Command Import(AdminVerb verb)
     {
-        var pause = TypedOption.Flag("--pause", $"{PendingWork.PauseHelp} The application's writes are paused too.");
+        var pause = TypedOption.Flag("--pause", $"{PendingWork.PauseHelp} Writes are paused only during the import.");
         var asStored = TypedOption.Flag(
             "--as-stored", "For a file without a record of shapes: its enums have the numbers that are stored.");
         var command = Transfer(

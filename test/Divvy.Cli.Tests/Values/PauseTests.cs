@@ -68,6 +68,32 @@ public sealed class PauseTests
     }
 
     [Fact]
+    public async Task Pause_OfWork_DoesNotLiftOneOfWrites()
+    {
+        await using var cluster = await StartAsync();
+        var purse = EntitiesOf(await cluster.AddInstanceAsync("a")).Get<Purse>("0");
+        await cluster.RunAsync("ns pause default --writes");
+
+        (await cluster.RunAsync("ns pause default")).ShouldContain("Its writes stay paused too.");
+        await cluster.RunAsync("values import - --pause", input: """{"key":"ann","value":1}""");
+
+        (await Should.ThrowAsync<EntityException>(purse.TakeAsync(1))).Reason.ShouldContain("paused the writes");
+    }
+
+    [Fact]
+    public async Task Import_WithPause_HoldsBackOnlyTheWork_OnceItIsComplete()
+    {
+        await using var cluster = await StartAsync();
+        var entities = EntitiesOf(await cluster.AddInstanceAsync("a"));
+
+        await cluster.RunAsync("values import - --pause", input: """{"key":"ann","value":1}""");
+
+        await entities.Get<Purse>("0").GiveAsync("last", 1);
+        (await cluster.RunAsync("ns list")).ShouldContain("default (paused)");
+        (await entities.Get<Purse>("last").CountAsync()).ShouldBe(0);
+    }
+
+    [Fact]
     public async Task Export_WhileMoneyMoves_WarnsOrIsConsistent()
     {
         await using var source = await StartAsync();

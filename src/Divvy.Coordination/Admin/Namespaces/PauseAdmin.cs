@@ -22,9 +22,12 @@ internal sealed class PauseAdmin(AdminServices services)
         PauseHold hold = null!;
         await UpdateAsync(name, holds =>
         {
-            hold = request.Id is { } id
-                ? Find(name, holds, id) with { UntilMs = untilMs }
-                : new(services.Mirror.Current.Revision.Value, request.Writes, untilMs);
+            var named = request.Id is { } id ? Find(name, holds, id) : null;
+            var replaced = untilMs is null ? holds.Find(other => other.UntilMs is null) : null;
+            var keepsWrites = named is null && replaced is { Writes: true };
+            hold = named is not null && named != replaced
+                ? named with { UntilMs = untilMs }
+                : new(services.Mirror.Current.Revision.Value, request.Writes || keepsWrites, untilMs);
             holds.RemoveAll(other => other.Id == hold.Id || (other.UntilMs is null && untilMs is null));
             if (holds.Count >= MaxHolds)
                 throw AdminException.Conflict($"{name} has {MaxHolds} pauses already: wait until one has ended");

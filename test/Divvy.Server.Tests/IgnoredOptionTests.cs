@@ -43,6 +43,8 @@ public sealed class IgnoredOptionTests : IDisposable
     [InlineData("Store:CacheBytes=100000", "Store:CacheBytes is ignored")]
     [InlineData("Store:CacheBytes=100000 Store:Loading=OnDemand", null)]
     [InlineData("Store:Schema=shop", "Store:Schema is ignored")]
+    [InlineData("Store:ConnectionString=", "Store:ConnectionString is ignored: it is empty")]
+    [InlineData("Store:ConnectionStringFile=", "Store:ConnectionStringFile is ignored: it is empty")]
     public void Host_WithSettings_WarnsOfThoseWithoutEffect(string settings, string? warning)
     {
         var builder = CreateBuilder("Divvy", $"Servers=127.0.0.1:1 {settings}");

@@ -149,6 +149,12 @@ public sealed class ShardStoreOptions
             yield return new("Store:CacheBytes", "resident values have no cache. Set Store:Loading to OnDemand.");
         if (Engine is null && !HasConnectionString && Schema != defaults.Schema)
             yield return new("Store:Schema", "the servers keep the values. Set Store:ConnectionString.");
+        if (Engine is null && !HasConnectionString && (ConnectionString ?? ConnectionStringFile) is not null)
+        {
+            yield return new(
+                ConnectionString is null ? "Store:ConnectionStringFile" : "Store:ConnectionString",
+                "it is empty, so the values are not kept in PostgreSQL. Check its secret, or remove the setting.");
+        }
         if (!string.IsNullOrWhiteSpace(ConnectionString) && !string.IsNullOrWhiteSpace(ConnectionStringFile))
             yield return new("Store:ConnectionString", "Store:ConnectionStringFile overrides it.");
     }

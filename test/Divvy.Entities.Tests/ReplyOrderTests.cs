@@ -191,6 +191,63 @@ public sealed class ReplyOrderTests
         (await world.Scripted("k").ResultsAsync()).ShouldBe(["True"]);
     }
 
+    [Fact]
+    public async Task Failure_ThatHasWonARace_WinsItAgainAfterALaterCallHasFailed()
+    {
+        await using var world = await World.StartAsync();
+        var slow = world.Script.Hold("slow");
+        world.Script.Fail("check");
+        world.Script.Fail("mail");
+        world.Programs["race"] = async run =>
+        {
+            var check = run["a"].AppendAsync("check");
+            var quote = run["b"].AppendAsync("slow");
+            var isRejected = await Task.WhenAny(check, quote) == check;
+            slow.TrySetResult();
+            await quote;
+            var mailing = run["mail"].AppendAsync("mail");
+            if (world.Script.RunsOf("True") == 0)
+                await Task.WhenAny(mailing);
+            await run["wallet"].AppendAsync($"{isRejected}");
+            await mailing;
+            return $"{isRejected}";
+        };
+
+        await RunTwiceAsync(world, "race");
+
+        (await world.Scripted("k").ResultsAsync()).ShouldBe(["True"]);
+    }
+
+    [Fact]
+    public async Task Request_ThatHasLeftItsPathWhileAFailureWasHeldBack_FinishesInTheNextRepeat()
+    {
+        var slow = new TaskCompletionSource();
+        await using var world = await Web.StartAsync(app => app.MapPost("/buy", async (EntityClient entities) =>
+        {
+            var mailing = entities.Get<Probe>("mail").AppendAsync("mail");
+            if (!slow.Task.IsCompleted)
+                await Task.WhenAny(mailing);
+            var check = entities.Get<Probe>("a").AppendAsync("check");
+            var quote = entities.Get<Probe>("b").AppendAsync("slow");
+            var isRejected = await Task.WhenAny(check, quote) == check;
+            slow.TrySetResult();
+            await quote;
+            await entities.Get<Probe>("wallet").AppendAsync($"{isRejected}");
+            await mailing;
+            return $"{isRejected}";
+        }).WithIdempotencyKey());
+        world.Script.Steps["slow"] = _ => slow.Task;
+        world.Script.Fail("check");
+        world.Script.Fail("mail");
+        (await Web.PostAsync(world.Cluster.Instances[0], "/buy")).ShouldStartWith("500");
+        world.Script.Steps.Clear();
+        (await Web.PostAsync(world.Cluster.Instances[0], "/buy")).ShouldStartWith("504");
+
+        (await Web.PostAsync(world.Cluster.Instances[0], "/buy")).ShouldBe("200 True");
+
+        (await world["wallet"].ItemsAsync()).ShouldBe(["True"]);
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

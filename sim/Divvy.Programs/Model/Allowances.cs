@@ -260,6 +260,16 @@ internal static partial class Allowances
             || (first.Uses(Op.Parallel) && !history.HasVirtualTime);
     }
 
+    /// <summary>E32: after a failure has ended a run, the next one holds back those that came after that call had begun. One of
+    /// them can thus lose a race that it had won. That run is stopped, and repeats no effect.</summary>
+    public static bool MayHoldBackARacer(this Evidence evidence, Run earlier, Run later)
+    {
+        if (later.HasReturned || evidence.Find(ReplayRules.ThrowerOf(earlier.Error)) is not { } cause)
+            return false;
+        var racers = earlier.Observations.Where(seen => seen.Path[earlier.Cause.Length..].Contains(Instruction.WordOf(Op.Race)));
+        return racers.Any(seen => evidence.Find(ReplayRules.ThrowerOf(seen.Result))?.Ended >= cause.Began);
+    }
+
     /// <summary>docs/guides/entity-calls.md, Code that runs again: a later run can get a result in time that an earlier run has
     /// not waited for. An interrupted run does not report whether that has happened.</summary>
     private static bool MayHaveTimedOutByItself(Run run) =>

@@ -17,9 +17,10 @@ internal sealed class RerunRules(Evidence evidence)
             evidence.Report("reruns", "a run has made a call after its end", run);
         foreach (var same in evidence.Reruns.Where(same => same.Count > 1))
         {
-            foreach (var (earlier, later) in same.Zip(same.Skip(1)).Where(pair => MustRepeat(same, pair.First, pair.Second)))
+            var inOrder = WithoutHeldRacers(same);
+            foreach (var (earlier, later) in inOrder.Zip(inOrder.Skip(1)).Where(pair => MustRepeat(same, pair.First, pair.Second)))
                 Compare(earlier, later, same);
-            foreach (var later in same.Skip(1).Where(run => MustRepeat(same, same[0], run)))
+            foreach (var later in inOrder.Skip(1).Where(run => MustRepeat(same, same[0], run)))
                 CompareWithCallees(later, same);
             same.ForEach(run => CheckFailuresActedOn(run, same));
         }
@@ -29,6 +30,19 @@ internal sealed class RerunRules(Evidence evidence)
 
     private bool MustRepeat(List<Run> same, Run earlier, Run later) =>
         !history.WentBack(earlier.Began, later.Ended) && !history.MayTakeAnotherPath(same.TakeWhile(run => run.Id <= later.Id));
+
+    /// <summary>The run after one that is left out must be back on the path.</summary>
+    private List<Run> WithoutHeldRacers(List<Run> same)
+    {
+        List<Run> kept = [same[0]];
+        foreach (var (earlier, later) in same.Zip(same.Skip(1)))
+        {
+            if (kept[^1] != earlier || !evidence.MayHoldBackARacer(earlier, later))
+                kept.Add(later);
+        }
+
+        return kept;
+    }
 
     private void CheckIdentifiers()
     {

@@ -105,7 +105,7 @@ internal sealed class RequestAttempt : JournaledCalls, IDisposable
             return;
         }
 
-        if (Stopped is null && TakeForNextRun() is { } pages)
+        if (!IsCutOff && TakeForNextRun() is { } pages)
         {
             await StoreAsync(pages).ConfigureAwait(false);
             ReturnSlots(Inspect(OpenIntents));

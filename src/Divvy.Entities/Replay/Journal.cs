@@ -100,13 +100,26 @@ internal sealed class Journal
         ? null
         : Steps.FirstOrDefault(step => step.Reply?.Thrown == thrown) ?? FindCause(thrown.InnerException);
 
+    /// <summary>Whether this run finds out if a change depends on a recorded failure. The call that has ended the last
+    /// run may depend on the failures before it, so those keep their place.</summary>
+    public bool IsInDoubt(JournalStep failed) => Pages.Doubt switch
+    {
+        null => false,
+        { HasStep: false } => true,
+        { IsAlone: true } doubt => failed.Number == doubt.Step,
+        var doubt => failed.EndedAfter >= doubt.Step,
+    };
+
     /// <summary>Prepares the pages for the next run, after this one has failed.</summary>
     /// <param name="cause">The call whose failure has ended it; null: that is not known.</param>
     public void Close(JournalStep? cause)
     {
         var hasReplayedInVain = cause is null && Pages.Doubt is null && Steps.Any(step => step.IsReplayedFailure);
+        var mayHaveReordered = UnmatchedEffects > 0 && Steps.Any(WasHeldBesideTheCause);
         Trim();
-        if (cause is not null && steps.GetValueOrDefault(cause.Number)?.Reply is not null)
+        if (mayHaveReordered)
+            Pages.SetDoubt(new(Pages.Doubt) { IsAlone = true });
+        else if (cause is not null && steps.GetValueOrDefault(cause.Number)?.Reply is not null)
             Pages.SetDoubt(new() { Step = cause.Number });
         else
             Pages.SetDoubt(hasReplayedInVain ? new() : null);
@@ -173,6 +186,9 @@ internal sealed class Journal
     }
 
     private static bool IsPromptEffect(JournalStep step) => step is { MayHaveEffect: true, FollowsOutside: false };
+
+    private bool WasHeldBesideTheCause(JournalStep step) =>
+        step.IsReplayedFailure && Pages.Doubt is { HasStep: true } doubt && doubt.Step != step.Number && IsInDoubt(step);
 
     private JournalStep AddCall(JournalEntry entry, CallIdentity call, JournalStep? replaces)
     {

@@ -23,6 +23,7 @@ internal abstract class JournaledCalls
     private readonly EntityTransport home;
     private Task lastWrite = Task.CompletedTask;
     private volatile Exception? stopped;
+    private volatile bool hasLeftPath;
     private TaskCompletionSource? allSent;
     private ITimer? patience;
     private JournalStep? cause;
@@ -58,6 +59,9 @@ internal abstract class JournaledCalls
 
     /// <inheritdoc cref="JournalPages.IsOfOlderVersion"/>
     public bool IsOfOlderVersion => journal.Pages.IsOfOlderVersion;
+
+    /// <summary>Whether the run was stopped by a failure of the store, and not for what its code has done.</summary>
+    protected bool IsCutOff => stopped is not null && !hasLeftPath;
 
     /// <summary>What the messages call the code that runs.</summary>
     protected abstract string Subject { get; }
@@ -220,8 +224,13 @@ internal abstract class JournaledCalls
     }
 
     /// <summary>Stops the run with an unknown outcome, and returns the exception to throw.</summary>
-    protected Exception Stop(string error) =>
-        StopWith(new EntityException(error, EntityReply.Unknown(error), mayHaveRun: true));
+    protected Exception Stop(string error)
+    {
+        var reason = new EntityException(error, EntityReply.Unknown(error), mayHaveRun: true);
+        var first = StopWith(reason);
+        hasLeftPath |= first == reason;
+        return first;
+    }
 
     protected void ThrowIfStopped()
     {

@@ -58,7 +58,7 @@ internal sealed class ReplyQueue(Journal journal)
         call.Reply = step.Reply;
         call.HeldSince = timeouts;
         step.IsReplayedFailure = !step.Reply!.IsDone;
-        if (step.IsReplayedFailure && (journal.Pages.Doubt is not null || !step.IsInOrder))
+        if (step.IsReplayedFailure && (journal.IsInDoubt(step) || !step.IsInOrder))
         {
             mayBranchContinue |= !IsEmpty;
             undecided.Add(call);

@@ -13,9 +13,15 @@ internal static class ConnectionCheck
 
     /// <summary>Returns whether the host accepts writes. If it throws, it has disposed the connection, or will.
     /// </summary>
-    public static async Task<bool> RunAsync(NpgsqlConnection connection)
+    public static Task<bool> RunAsync(NpgsqlConnection connection) => LimitAsync(connection, QueryAsync(connection));
+
+    /// <summary>Creates a statement for <see cref="LimitAsync"/>.</summary>
+    public static NpgsqlCommand CommandOf(string sql, NpgsqlConnection connection) =>
+        new(sql, connection) { CommandTimeout = 2 * (int)timeout.TotalSeconds };
+
+    /// <summary>Waits briefly for a statement. If it throws, it has disposed the connection, or will.</summary>
+    public static async Task<T> LimitAsync<T>(NpgsqlConnection connection, Task<T> check)
     {
-        var check = QueryAsync(connection);
         try
         {
             return await check.WaitAsync(timeout).ConfigureAwait(false);
@@ -38,7 +44,7 @@ internal static class ConnectionCheck
     private static async Task<bool> QueryAsync(NpgsqlConnection connection)
     {
         const string Sql = "SELECT pg_catalog.current_setting('transaction_read_only') = 'off'";
-        using var command = new NpgsqlCommand(Sql, connection) { CommandTimeout = 2 * (int)timeout.TotalSeconds };
+        using var command = CommandOf(Sql, connection);
         return await command.ExecuteScalarAsync().ConfigureAwait(false) is true;
     }
 }

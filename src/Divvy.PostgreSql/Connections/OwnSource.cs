@@ -1,10 +1,11 @@
+using Divvy.Client.Storage;
 using Npgsql;
 
 namespace Divvy.PostgreSql.Connections;
 
 /// <summary>Connections for a connection string, with a pool for each of its hosts. Thread-safe.</summary>
 /// <remarks>Npgsql tries hosts one after another, so a silent first one delays every search by its timeout. This class
-/// asks all hosts at once, and stays with the primary until that fails.</remarks>
+/// asks all hosts at once, and stays with the primary until that fails, or another host has a newer timeline.</remarks>
 internal sealed class OwnSource : IPrimarySource
 {
     private const int ConnectTimeoutSeconds = 5;
@@ -12,34 +13,51 @@ internal sealed class OwnSource : IPrimarySource
     /// <summary>A search then ends without the silent hosts, so that the next one asks the others again.</summary>
     private static readonly TimeSpan searchFor = TimeSpan.FromSeconds(1.5);
 
+    /// <summary>How long the first search waits for a host that may have a newer timeline, and how often the hosts are
+    /// asked afterwards.</summary>
+    private static readonly TimeSpan compareWithin = TimeSpan.FromSeconds(ConnectTimeoutSeconds);
+
     private readonly Lock gate = new();
     private readonly NpgsqlDataSource[] hosts;
     private readonly Task<Exception?>?[] probes;
-    private volatile NpgsqlDataSource? primary;
+    private volatile Writable? primary;
+    private Task? firstComparison;
+    private long lastProbed;
 
-    public OwnSource(NpgsqlConnectionStringBuilder settings)
+    /// <param name="settings">The connection string.</param>
+    /// <param name="timelines">What an earlier source for the same hosts has seen.</param>
+    public OwnSource(NpgsqlConnectionStringBuilder settings, Timelines? timelines = null)
     {
         var names = settings.Host!.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         hosts = Array.ConvertAll(names, name => NpgsqlDataSource.Create(SettingsOf(name, settings)));
         probes = new Task<Exception?>?[hosts.Length];
+        Timelines = timelines ?? new();
+        firstComparison = Timelines.IsKnown ? Task.CompletedTask : null;
     }
+
+    public Timelines Timelines { get; }
 
     public async Task<NpgsqlConnection> OpenAsync()
     {
-        var host = hosts is [var only] ? only : primary ?? await FindPrimaryAsync().ConfigureAwait(false);
+        var host = hosts is [var only] ? only : await FindPrimaryAsync().ConfigureAwait(false);
         try
         {
             return await OpenAsync(host, mustWrite: hosts.Length > 1).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is not ObjectDisposedException)
         {
-            Interlocked.CompareExchange(ref primary, null, host);
+            Forget(host);
             host.Clear();
             throw;
         }
     }
 
-    public NpgsqlConnection? OpenBlocking() => (hosts is [var only] ? only : primary)?.OpenConnection();
+    public NpgsqlConnection? OpenBlocking()
+    {
+        if (hosts is [var only])
+            return only.OpenConnection();
+        return firstComparison is { IsCompleted: true } ? primary?.Host.OpenConnection() : null;
+    }
 
     public void Reset()
     {
@@ -70,30 +88,56 @@ internal sealed class OwnSource : IPrimarySource
 
     private async Task<NpgsqlDataSource> FindPrimaryAsync()
     {
-        List<Task<Exception?>> pending = [];
-        lock (gate)
+        await CompareOnceAsync().ConfigureAwait(false);
+        if (primary is { } known)
         {
-            for (var index = 0; index < hosts.Length; index++)
-            {
-                if (probes[index] is not { IsCompleted: false })
-                    probes[index] = ProbeAsync(hosts[index]);
-                pending.Add(probes[index]!);
-            }
+            if (TimeProvider.System.GetElapsedTime(Volatile.Read(ref lastProbed)) > compareWithin)
+                ProbeAll();
+            return known.Host;
         }
 
+        var pending = ProbeAll();
         List<Exception> failures = [];
         var late = Task.Delay(searchFor);
         while (pending.Count > 0 && await Task.WhenAny([.. pending, late]).ConfigureAwait(false) != late)
         {
             if (primary is { } found)
-                return found;
+                return found.Host;
             var done = pending.Find(probe => probe.IsCompleted)!;
             pending.Remove(done);
             if (await done.ConfigureAwait(false) is { } failure)
                 failures.Add(failure);
         }
 
-        throw new AggregateException("No host is the primary.", failures);
+        throw failures.OfType<ShardStoreException>().FirstOrDefault()
+            ?? (Exception)new AggregateException("No host is the primary.", failures);
+    }
+
+    /// <summary>A process that has seen no primary yet cannot tell a former one, so it waits for all hosts.</summary>
+    private Task CompareOnceAsync()
+    {
+        lock (gate)
+        {
+            var hasFoundNone = firstComparison is { IsCompleted: true } && !Timelines.IsKnown;
+            if (firstComparison is null || hasFoundNone)
+                firstComparison = Task.WhenAny(Task.WhenAll(ProbeAll()), Task.Delay(compareWithin));
+            return firstComparison;
+        }
+    }
+
+    private List<Task<Exception?>> ProbeAll()
+    {
+        lock (gate)
+        {
+            Volatile.Write(ref lastProbed, TimeProvider.System.GetTimestamp());
+            for (var index = 0; index < hosts.Length; index++)
+            {
+                if (probes[index] is not { IsCompleted: false })
+                    probes[index] = ProbeAsync(hosts[index]);
+            }
+
+            return [.. probes.OfType<Task<Exception?>>()];
+        }
     }
 
     /// <summary>A slow host still becomes the primary after its search has ended.</summary>
@@ -103,13 +147,38 @@ internal sealed class OwnSource : IPrimarySource
         {
             await Task.Yield();
             var connection = await OpenAsync(host, mustWrite: true).ConfigureAwait(false);
+            var timeline = await Timelines.ReadAsync(connection).ConfigureAwait(false);
             await connection.DisposeAsync().ConfigureAwait(false);
-            Interlocked.CompareExchange(ref primary, host, null);
-            return null;
+            return Offer(new(host, timeline));
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
             return failure;
         }
     }
+
+    /// <summary>Returns why the host must not be used; null: it may be.</summary>
+    private ShardStoreException? Offer(Writable found)
+    {
+        lock (gate)
+        {
+            var objection = Timelines.FindObjection(found.Timeline);
+            var stays = primary is { } current && current.Host != found.Host
+                && Timelines.FindObjection(current.Timeline) is null;
+            if (!stays)
+                primary = objection is null ? found : null;
+            return objection;
+        }
+    }
+
+    private void Forget(NpgsqlDataSource host)
+    {
+        lock (gate)
+        {
+            if (primary?.Host == host)
+                primary = null;
+        }
+    }
+
+    private sealed record Writable(NpgsqlDataSource Host, Timeline Timeline);
 }

@@ -86,7 +86,7 @@ internal sealed class RotatingSource(
             settings.Username = latest.Username;
             settings.Password = latest.Password;
             var former = current;
-            current = new(settings);
+            current = new(settings, former.Timelines);
             // Connections that are in use stay open until they are returned.
             former.Dispose();
         }

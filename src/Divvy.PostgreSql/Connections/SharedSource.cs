@@ -10,11 +10,13 @@ internal sealed class SharedSource(NpgsqlDataSource source) : IPrimarySource
 {
     private readonly ConcurrentStack<NpgsqlConnection> kept = [];
     private readonly NpgsqlMultiHostDataSource? hosts = source as NpgsqlMultiHostDataSource;
+    private readonly Timelines timelines = new();
     private volatile bool isDisposed;
 
     public async Task<NpgsqlConnection> OpenAsync()
     {
-        if (!kept.TryPop(out var connection))
+        var isNew = !kept.TryPop(out var connection);
+        if (connection is null)
         {
             // With several hosts, Npgsql would by default connect to a replica as well.
             var open = hosts?.OpenConnectionAsync(TargetSessionAttributes.Primary) ?? source.OpenConnectionAsync();
@@ -23,7 +25,9 @@ internal sealed class SharedSource(NpgsqlDataSource source) : IPrimarySource
 
         try
         {
-            await ConnectionCheck.RunAsync(connection).ConfigureAwait(false);
+            var acceptsWrites = await ConnectionCheck.RunAsync(connection).ConfigureAwait(false);
+            if (isNew && acceptsWrites && hosts is not null)
+                await RejectFormerPrimaryAsync(connection).ConfigureAwait(false);
             return connection;
         }
         catch
@@ -55,6 +59,15 @@ internal sealed class SharedSource(NpgsqlDataSource source) : IPrimarySource
     {
         isDisposed = true;
         CloseKept();
+    }
+
+    private async Task RejectFormerPrimaryAsync(NpgsqlConnection connection)
+    {
+        var timeline = await timelines.ReadAsync(connection).ConfigureAwait(false);
+        if (timelines.FindObjection(timeline) is not { } objection)
+            return;
+        await connection.DisposeAsync().ConfigureAwait(false);
+        throw objection;
     }
 
     private void CloseKept()

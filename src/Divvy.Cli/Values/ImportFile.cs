@@ -1,5 +1,6 @@
 using Divvy.Commands.Output;
 using Divvy.Coordination.Admin;
+using Divvy.StorageFormats;
 using Divvy.StorageFormats.Shapes;
 
 namespace Divvy.Cli.Values;
@@ -36,6 +37,9 @@ internal sealed class ImportFile
 
         IsConfirmed = reader.IsConfirmed;
         Shapes = reader.Shapes;
+        var places = Shapes?.Unfold().SelectMany(version => version.Places.Values) ?? [];
+        Classes = [.. places.Where(place => place.Kind == PlaceKind.State).Select(place => place.Owner)];
+        MayHaveEntities |= Classes.Count > 0;
         if (Count == 0 && !IsConfirmed)
             throw new CommandException(ExitCode.Usage, $"{name} is empty, as after an export or a copy that failed");
     }
@@ -47,6 +51,12 @@ internal sealed class ImportFile
 
     /// <inheritdoc cref="ExportFrame.IsConfirmed"/>
     public bool IsConfirmed { get; }
+
+    /// <summary>The classes of entities that its record of shapes names.</summary>
+    public HashSet<string> Classes { get; }
+
+    /// <summary>False: neither its record nor a reserved name shows an entity.</summary>
+    public bool MayHaveEntities { get; private set; }
 
     /// <summary>The keys that have collections; null: there are many.</summary>
     public HashSet<string>? CollectionKeys { get; private set; } = [];
@@ -71,6 +81,7 @@ internal sealed class ImportFile
         // The expiry of a value that is due lies beyond that of all others.
         if (value.Bytes.Length > 0 && value.ExpiresMs > (latest?.Value.ExpiresMs ?? 0))
             latest = new(value, line);
+        MayHaveEntities |= Bookkeeping.Includes(value.Name);
         if (KeyCollections.IsRootOrTrash(value.Name))
             CollectionKeys?.Add(value.Key);
         if (CollectionKeys?.Count > MaxCollectionKeys)

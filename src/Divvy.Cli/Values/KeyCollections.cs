@@ -21,6 +21,17 @@ internal sealed class KeyCollections
     public static bool IsRootOrTrash(string name) =>
         ValueNames.Parse(name)?.Kind is ValueKind.Items or ValueKind.Trash;
 
+    /// <summary>What the names of the pages of a root or trash value begin with; null: it is neither.</summary>
+    public static string? TreeOf(ValueView value)
+    {
+        if (!IsRootOrTrash(value.Name))
+            return null;
+        var alone = new KeyCollections();
+        alone.Add(value);
+        var trees = alone.roots.Values.Select(root => root.Tree).Concat(alone.trashedTrees.Values);
+        return trees.Select(PrefixOf).FirstOrDefault();
+    }
+
     /// <summary>Ignores a value that is no part of a collection.</summary>
     public void Add(ValueView value)
     {
@@ -54,10 +65,12 @@ internal sealed class KeyCollections
         var revived = file.roots.Values.Select(root => root.Tree).ToHashSet();
         var trash = trashedTrees.Keys.Where(name => revived.Contains(trashedTrees[name]));
         var cleared = roots.Keys.Where(name => file.trashedTrees.ContainsValue(roots[name].Tree));
-        var trees = ReplacedTrees(file).Select(tree => ValueNames.TreeOf(ValueNames.Page(tree, 0))).ToHashSet();
+        var trees = ReplacedTrees(file).Select(PrefixOf).ToHashSet();
         var pages = pageChildren.Keys.Where(name => trees.Contains(ValueNames.TreeOf(name)));
         return [.. trash, .. cleared.Except(file.roots.Keys), .. pages.Except(file.pageChildren.Keys)];
     }
+
+    private static string PrefixOf(long tree) => ValueNames.TreeOf(ValueNames.Page(tree, 0));
 
     private List<long> ReplacedTrees(KeyCollections file) =>
     [

@@ -15,10 +15,13 @@ internal sealed class ValueImport(AdminCall call, TransferRun run)
     private readonly ValueClient client = new(call);
     private readonly Queue<ValueView> projectionRecords = [];
     private long expired;
+    private long deleted;
 
     public static async Task RunAsync(
-        AdminCall call, string path, TimeSpan timeout, bool pauses, bool isAsStored, CancellationToken cancel)
+        AdminCall call, string path, TimeSpan timeout, ImportOptions options, CancellationToken cancel)
     {
+        // If a replacement fails, nothing may run on the half that is left.
+        var pauses = options.Pauses || options.Scope is ImportScope.Replace;
         await using var input = ValueFiles.OpenRead(path, call.Console);
         await TransferRun.CheckAsync(call, cancel);
         await using var copy = input.CanSeek ? null : await ValueFiles.CopyAsync(input, path, cancel);
@@ -32,10 +35,7 @@ internal sealed class ValueImport(AdminCall call, TransferRun run)
             using (run)
             {
                 await import.CheckAsync(file.Samples, cancel);
-                await new ShapeTransfer(call, run).PrepareAsync(file.Shapes, isAsStored, cancel);
-                await using var replacement = new CollectionReplacement(call, run, file);
-                await replacement.PrepareAsync(cancel);
-                await import.SendAllAsync(file, replacement, cancel);
+                await import.ReplaceAsync(file, options, cancel);
             }
         }
         catch (CommandException failure) when (failure.Code == ExitCode.Usage && run.Count > 0)
@@ -47,15 +47,35 @@ internal sealed class ValueImport(AdminCall call, TransferRun run)
         if (pause is not null)
             await pause.AllowWritesAsync(cancel);
         var skipped = import.expired == 0 ? "" : $", and skipped {TransferRun.Values(import.expired)} that had expired";
+        var deleted = import.deleted == 0 ? "" : $" Deleted {TransferRun.Values(import.deleted)} that the file lacks.";
         var paused = work?.ToView();
-        call.Say(new { Values = run.Count, Expired = import.expired, Paused = paused }, $"{run.Summarize()}{skipped}.");
+        var result = new { Values = run.Count, Expired = import.expired, Deleted = import.deleted, Paused = paused };
+        call.Say(result, $"{run.Summarize()}{skipped}.{deleted}");
         call.Note(paused?.ToLines() ?? []);
         if (!file.IsConfirmed)
         {
             await call.Console.Error.WriteLineAsync(
                 "Warning: the file does not say whether it is complete, like the exports of version 0.3.0 and earlier."
-                    + $" Check that its source had {TransferRun.Values(file.Count)}.");
+                    + $" Check that its source had {TransferRun.Values(file.Count)}.{AdviceFor(file, options)}");
         }
+    }
+
+    private static string AdviceFor(ImportFile file, ImportOptions options) =>
+        file.MayHaveEntities && options.Scope is ImportScope.Unstated
+            ? " Stored values that it lacks were kept, also those of its entities. To take entities back, import it"
+                + " with --replace or --keep-others."
+            : "";
+
+    private async Task ReplaceAsync(ImportFile file, ImportOptions options, CancellationToken cancel)
+    {
+        await using var writes = new ImportWrites(call, run);
+        var entities = new EntityReplacement(writes, file, options.Scope);
+        await entities.CheckAsync(cancel);
+        await new ShapeTransfer(call, run).PrepareAsync(file.Shapes, options.IsAsStored, cancel);
+        await new CollectionReplacement(writes, file).PrepareAsync(cancel);
+        await entities.DeleteLeftoversAsync(cancel);
+        deleted = entities.Deleted;
+        await SendAllAsync(file, writes, cancel);
     }
 
     private async Task CheckAsync(IEnumerable<ImportFile.Sample> samples, CancellationToken cancel)
@@ -76,7 +96,7 @@ internal sealed class ValueImport(AdminCall call, TransferRun run)
         }
     }
 
-    private async Task SendAllAsync(ImportFile file, CollectionReplacement replacement, CancellationToken cancel)
+    private async Task SendAllAsync(ImportFile file, ImportWrites writes, CancellationToken cancel)
     {
         var reader = file.Rewind();
         while (ReadBatch(reader) is ({ Count: > 0 } values, var firstLine))
@@ -84,7 +104,7 @@ internal sealed class ValueImport(AdminCall call, TransferRun run)
             var line = run.Count == 0 ? (long?)null : firstLine;
             try
             {
-                await replacement.RetryAsync(() => client.ImportAsync(new(values), line, cancel), cancel);
+                await writes.StoreAsync(values, line, cancel);
             }
             catch (CommandException failure) when (failure.Code != ExitCode.Denied || run.Count > 0)
             {

@@ -131,14 +131,29 @@ internal static class ValuesCommand
         var pause = TypedOption.Flag("--pause", $"{PendingWork.PauseHelp} Writes are paused only during the import.");
         var asStored = TypedOption.Flag(
             "--as-stored", "For a file without a record of shapes: its enums have the numbers that are stored.");
+        var replace = TypedOption.Flag(
+            "--replace", "Take the whole namespace back to the file: delete all that it lacks. Implies --pause.");
+        var keepOthers = TypedOption.Flag(
+            "--keep-others", "Take the file's entities back, and keep all others, which have nothing to do with them.");
         var command = Transfer(
-            verb, "import", "Store the values of a JSON Lines file. It replaces values with the same key and name.",
+            verb, "import", "Store the values of a JSON Lines file. A complete export replaces its entities whole.",
             """The file to read, with lines such as {"key":"ann","value":1}; - is standard input.""",
-            (call, path, timeout, cancel) => ValueImport.RunAsync(
-                call, path, timeout, call.Parsed.GetValue(pause), call.Parsed.GetValue(asStored), cancel));
-        command.Options.Insert(0, asStored);
-        command.Options.Insert(0, pause);
+            (call, path, timeout, cancel) => ValueImport.RunAsync(call, path, timeout, OptionsOf(call.Parsed), cancel));
+        foreach (var option in new[] { asStored, keepOthers, replace, pause })
+            command.Options.Insert(0, option);
         return command;
+
+        ImportOptions OptionsOf(ParseResult parsed)
+        {
+            var scope = (parsed.GetValue(replace), parsed.GetValue(keepOthers)) switch
+            {
+                (true, true) => throw new CommandException(ExitCode.Usage, "--replace excludes --keep-others"),
+                (true, _) => ImportScope.Replace,
+                (_, true) => ImportScope.KeepOthers,
+                _ => ImportScope.Unstated,
+            };
+            return new(parsed.GetValue(pause), parsed.GetValue(asStored), scope);
+        }
     }
 
     private static Command Transfer(

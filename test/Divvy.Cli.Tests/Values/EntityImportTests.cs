@@ -1,0 +1,150 @@
+using Divvy.Commands.Output;
+using Divvy.Entities;
+using Divvy.TestKit;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Divvy.Cli.Tests.Values;
+
+/// <summary>After an import, the values are a state in which the cluster could have been (D10).</summary>
+[Trait("Category", "Slow")]
+public sealed class EntityImportTests : IAsyncLifetime
+{
+    private ValueCluster cluster = null!;
+    private EntityClient entities = null!;
+
+    private string Export => cluster.Folder.File("export.jsonl");
+
+    public async Task InitializeAsync()
+    {
+        cluster = await ValueCluster.StartAsync("--shards 2 --session-ttl 10s");
+        cluster.ConfigureServices = services => services.AddEntity<Saver>().AddEntity<Shelf>();
+        entities = (await cluster.AddInstanceAsync("a")).Services.GetRequiredService<EntityClient>();
+        await Saver("ann").AddAsync(100);
+        await Saver("bob").AddAsync(100);
+    }
+
+    public async Task DisposeAsync() => await cluster.DisposeAsync();
+
+    [Fact]
+    public async Task Import_Repeated_DeliversTheTransferInTheFileAgain()
+    {
+        await cluster.RunAsync("ns pause default");
+        await Saver("ann").GiveAsync("bob", 30);
+        await ExportAsync();
+        await cluster.RunAsync("ns resume default");
+        await HasAsync("bob", 130);
+
+        (await ImportAsync("--pause")).ShouldContain("that the file lacks");
+
+        (await Saver("bob").ShowAsync()).ShouldBe(100);
+        await cluster.RunAsync("ns resume default");
+        await HasAsync("bob", 130);
+        (await Saver("ann").ShowAsync()).ShouldBe(70);
+    }
+
+    [Fact]
+    public async Task Import_RemovesTheLaterWorkAndCollectionsOfItsEntities()
+    {
+        await entities.Get<Shelf>("ann").AddAsync("books", 1);
+        await ExportAsync();
+        await entities.Get<Shelf>("ann").AddAsync("others", 100);
+        await cluster.RunAsync("ns pause default");
+        await Saver("ann").GiveAsync("bob", 30);
+
+        await ImportAsync();
+
+        var values = await cluster.ExportAsync();
+        values.ShouldNotContain(line => line.Contains("/out/") || line.Contains("/page:") || line.Contains("others"));
+        (await Saver("ann").ShowAsync()).ShouldBe(100);
+    }
+
+    [Fact]
+    public async Task Import_ThatTakesEntitiesBackBesideOthers_IsRejected_UntilItReplacesTheNamespace()
+    {
+        await ExportAsync();
+        await Saver("ann").GiveAsync("eve", 30);
+        await HasAsync("eve", 30);
+
+        (await ImportAsync("--pause", ExitCode.Usage)).ShouldContain("takes 1 of the stored entities back, and lacks 1 other");
+        (await Saver("ann").ShowAsync()).ShouldBe(70);
+        await cluster.RunAsync("ns resume default");
+        await ImportAsync("--replace");
+
+        (await cluster.RunAsync("ns list")).ShouldContain("paused");
+        await cluster.RunAsync("ns resume default");
+        (await Saver("ann").ShowAsync(), await Saver("eve").ShowAsync()).ShouldBe((100, 0));
+        await Saver("ann").GiveAsync("eve", 5);
+        await HasAsync("eve", 5);
+    }
+
+    [Fact]
+    public async Task Import_OfSeparateData_KeepsTheOthers_AlsoWithTheSameKey()
+    {
+        await ExportAsync();
+        await entities.Get<Shelf>("ann").AddAsync("books", 100);
+        await Saver("eve").AddAsync(5);
+        await ImportAsync();
+        await Saver("bob").AddAsync(1);
+
+        await ImportAsync("--keep-others");
+
+        (await Saver("bob").ShowAsync(), await Saver("eve").ShowAsync()).ShouldBe((100, 5));
+        (await entities.Get<Shelf>("ann").AddAsync("books", 0)).ShouldBe(100);
+    }
+
+    [Fact]
+    public async Task Import_OfAStateWithoutAFrame_KeepsTheRestOfItsEntity()
+    {
+        await cluster.RunAsync("ns pause default");
+        await Saver("ann").GiveAsync("bob", 30);
+
+        await cluster.ImportAsync(["""{"key":"ann","name":"Saver","value":1}"""]);
+
+        await cluster.RunAsync("ns resume default");
+        await HasAsync("bob", 130);
+    }
+
+    [Fact]
+    public async Task Replace_OfAnEntityThatHasPublishedSince_UsesNoNumberAgain()
+    {
+        await ExportAsync();
+        await Saver("ann").AnnounceAsync();
+
+        await ImportAsync("--replace");
+
+        await cluster.RunAsync("ns resume default");
+        await Saver("ann").AnnounceAsync();
+        var events = (await cluster.ExportAsync()).Where(line => line.Contains("/event/"));
+        events.ShouldHaveSingleItem().ShouldNotContain("/event/00000000");
+    }
+
+    [Fact]
+    public async Task Import_WithBothFlags_IsRejected() =>
+        (await ImportAsync("--replace --keep-others", ExitCode.Usage)).ShouldContain("excludes");
+
+    private EntityRef<Saver> Saver(string key) => entities.Get<Saver>(key);
+
+    private Task HasAsync(string key, int balance) =>
+        Eventually.HoldsAsync(async () => (await Saver(key).ShowAsync()).ShouldBe(balance));
+
+    private Task<string> ExportAsync() => cluster.RunAsync(["values", "export", Export, "--consistent"]);
+
+    private Task<string> ImportAsync(string flags = "", ExitCode expected = ExitCode.Ok) =>
+        cluster.RunAsync(["values", "import", Export, .. flags.Split(' ', StringSplitOptions.RemoveEmptyEntries)], expected);
+}
+
+public sealed class Saver : Entity<int, int>
+{
+    public void Add(int amount) => State += amount;
+
+    public void Give(string to, int amount)
+    {
+        State -= amount;
+        Send<Saver>(to).Add(amount);
+    }
+
+    public void Announce() => Publish(State);
+
+    [ReadOnly]
+    public int Show() => State;
+}

@@ -8,6 +8,20 @@ namespace Divvy.Entities.Tests;
 [Trait("Category", "Slow")]
 public sealed class ResidentBudgetTests(Postgres postgres) : IClassFixture<Postgres>
 {
+    /// <summary>A cluster without disks that starts again does not know which shards a split has created.</summary>
+    [InstalledFact("initdb")]
+    public async Task Shard_ThatNoSplitHasCreated_BorrowsUntilTheNamespaceIsFull()
+    {
+        await using var world = await World.StartAsync(
+            1, database: postgres.Connection, more: services => services.AddShardStore(World.Space, store => (store.MaxBytes, store.Schema) = (2_100_000, "small")));
+
+        for (var part = 0; part < 10; part++)
+            await world.WriteAsync("a", $"{part}", new(new byte[200_000], 0));
+
+        var full = await Should.ThrowAsync<ShardStoreException>(world.WriteAsync("a", "last", new(new byte[200_000], 0)));
+        full.Failure.ShouldBe(ShardStoreFailure.Full);
+    }
+
     [InstalledFact("initdb")]
     public async Task Values_OfAnotherInstance_CannotBeBorrowed()
     {

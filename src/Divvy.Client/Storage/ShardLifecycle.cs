@@ -175,9 +175,12 @@ internal sealed class ShardLifecycle(OpenShards shards, ServerEngine servers)
             ? Client.AwaitAsync(shard, () => new ValueTask<Tenancy>(guard.Require()), cancellationToken)
             : Task.FromResult(Tenancy.BeforeLeases);
 
-    /// <summary>A new cluster forgets splits, so one of its first shards can hold what parts have borrowed.</summary>
+    /// <summary>With a database, the instances know how much all of them hold, and a new cluster forgets which shards
+    /// a split has created. Otherwise a shard borrows only if its share may never have applied to its values.</summary>
     private bool MayBorrow(ShardContext shard, long bytes)
     {
+        if (Client.Guard is not null)
+            return true;
         var share = shards.Options.ShareOf(shard.Range);
         return Succession.HasCreated(shard.Shard, shard.Range) || bytes - share > SpaceUse.ReserveOf(share);
     }

@@ -199,10 +199,17 @@ public sealed class ShardStore
 
     private OpenShard ShardOf(ShardId id)
     {
-        if (MayAnswer() && shards.All.FirstOrDefault(open => open.Shard.Shard == id) is { } found)
-            return found;
-        shards.RejectIfReloading(shard => shard.Shard == id);
-        throw new ShardStoreException(ShardStoreFailure.NotOwner, $"This instance does not own shard {id}.");
+        return Find() ?? FindAfterMiss(shard => shard.Shard == id, Find)
+            ?? throw new ShardStoreException(ShardStoreFailure.NotOwner, $"This instance does not own shard {id}.");
+
+        OpenShard? Find() => MayAnswer() ? shards.All.FirstOrDefault(open => open.Shard.Shard == id) : null;
+    }
+
+    /// <summary>A reload can have ended since the first search.</summary>
+    private OpenShard? FindAfterMiss(Predicate<ShardContext> which, Func<OpenShard?> find)
+    {
+        shards.RejectIfReloading(which);
+        return find();
     }
 
     // Two transactions that looked into each other's shards would wait for each other for ever.
@@ -214,14 +221,19 @@ public sealed class ShardStore
     {
         ArgumentNullException.ThrowIfNull(key);
         key = RequestKey.Resolve(key);
-        var shard = (MayAnswer() ? shards.Find(KeyHash.Of(key)) : null) ?? throw NotOwner(key);
+        var hash = KeyHash.Of(key);
+        var shard = Find(hash) ?? FindAfterMiss(hash) ?? throw NotOwner(key);
         shards.ForeignKeys.Check(key, shard.Shard);
         return shard;
     }
 
+    private OpenShard? Find(ulong hash) => MayAnswer() ? shards.Find(hash) : null;
+
+    private OpenShard? FindAfterMiss(ulong hash) =>
+        FindAfterMiss(shard => shard.Range.Contains(hash), () => Find(hash));
+
     private ShardStoreException NotOwner(string key)
     {
-        shards.RejectIfReloading(shard => shard.Range.Contains(KeyHash.Of(key)));
         // If the request's own shard is gone too, the key may be right.
         var remedy = RequestKey.Current is { } request && hasSession()
             && shards.All.Any(own => request.IsIn(own.Shard))

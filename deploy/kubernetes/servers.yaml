@@ -15,6 +15,8 @@ spec:
       labels: {app: divvy}
     spec:
       terminationGracePeriodSeconds: 50
+      # As process 1, .NET can hang after a crash instead of ending.
+      shareProcessNamespace: true
       automountServiceAccountToken: false
       # Service link variables could be mistaken for settings: DIVVY_*, ETCD_*.
       enableServiceLinks: false

@@ -29,6 +29,8 @@ spec:
       {{- end }}
     spec:
       terminationGracePeriodSeconds: 50
+      # As process 1, .NET can hang after a crash instead of ending.
+      shareProcessNamespace: true
       automountServiceAccountToken: {{ $account.automount }}
       {{- with $account.name }}
       serviceAccountName: {{ quote . }}

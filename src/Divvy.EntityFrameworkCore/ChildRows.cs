@@ -21,17 +21,18 @@ internal static class ChildRows
     /// <exception cref="InvalidOperationException">It has set children that were not loaded.</exception>
     public static void Update(EntityEntry row, Action map)
     {
-        var navigations = NavigationsBelow(row).ConvertAll(one => (one, one.CurrentValue, ChildrenOf(one)));
+        var navigations = NavigationsBelow(row)
+            .ConvertAll(one => (one, one.CurrentValue, ChildrenOf(one), Watch(one)));
         var parts = PartsOf(row.Context, row.Entity);
         map();
         parts.ExceptWith(PartsOf(row.Context, row.Entity));
         Remove(row.Context, parts);
-        foreach (var (navigation, container, before) in navigations)
+        foreach (var (navigation, container, before, watch) in navigations)
         {
             var after = ChildrenOf(navigation);
             var hasAdded = !after.IsSubsetOf(before);
             var isReplaced = container is not null && container != navigation.CurrentValue;
-            if ((hasAdded || isReplaced) && !navigation.IsLoaded)
+            if (!navigation.IsLoaded && (hasAdded || isReplaced || WasCleared(watch)))
             {
                 var (owner, name) = (navigation.EntityEntry, navigation.Metadata.Name);
                 var include = owner.Entity == row.Entity ? "Include" : "ThenInclude";
@@ -125,6 +126,26 @@ internal static class ChildRows
         finally
         {
             context.ChangeTracker.AutoDetectChangesEnabled = detects;
+        }
+    }
+
+    /// <summary>A list that is cleared invalidates its enumerators, even if it was empty. Those from its interfaces
+    /// do not belong to an empty list, so this takes its own.</summary>
+    private static IEnumerator? Watch(NavigationEntry navigation) =>
+        navigation is { IsLoaded: false, CurrentValue: IList { Count: 0 } list }
+            ? list.GetType().GetMethod(nameof(list.GetEnumerator), Type.EmptyTypes)?.Invoke(list, null) as IEnumerator
+            : null;
+
+    private static bool WasCleared(IEnumerator? watch)
+    {
+        try
+        {
+            watch?.MoveNext();
+            return false;
+        }
+        catch (InvalidOperationException)
+        {
+            return true;
         }
     }
 

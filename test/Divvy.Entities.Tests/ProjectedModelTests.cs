@@ -88,6 +88,15 @@ public sealed class ProjectedModelTests : IDisposable
         (await Should.ThrowAsync<InvalidOperationException>(target.ApplyAsync("a="))).Message.ShouldContain("Include(row => row.Lines)");
     }
 
+    [Fact]
+    public async Task ChildRows_ThatAShapedQueryLacks_CannotBeCleared()
+    {
+        await using var target = await StartAsync<Parent>(_ => { }, (row, _) => row.Lines.Clear(), shape: rows => rows.IgnoreAutoIncludes());
+        await target.ApplyAsync("a=");
+
+        (await Should.ThrowAsync<InvalidOperationException>(target.ApplyAsync("a="))).Message.ShouldContain("Include(row => row.Lines)");
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

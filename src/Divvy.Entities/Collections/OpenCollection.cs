@@ -55,6 +55,7 @@ internal sealed class OpenCollection
             return ValueReader.Read<T>(rootKey, bytes, options)!;
         var item = new TrackedItem<T>();
         item.Value = KeptMembers.Read<T>(item, rootKey, bytes, options)!;
+        KeptMembers.Share(from: item, with: turn.RunningEntity);
         item.Saved = item.Serialize(options);
         tracked[key] = item;
         trackedBytes += key.Length + value.Length;
@@ -69,7 +70,7 @@ internal sealed class OpenCollection
         var item = tracked.GetValueOrDefault(key) as TrackedItem<T>
             ?? Replacing<T>(HasMembers<T>() ? await Tree.FindAsync(key).ConfigureAwait(false) : null);
         item.Value = value;
-        item.Saved = CheckSize(item.Serialize(turn.Context.Store));
+        item.Saved = CheckSize(Serialize(item));
         if (IsTracked<T>())
             tracked[key] = item;
         await Tree.SetAsync(key, item.Saved).ConfigureAwait(false);
@@ -96,7 +97,7 @@ internal sealed class OpenCollection
     {
         foreach (var (key, item) in tracked)
         {
-            var current = item.Serialize(turn.Context.Store);
+            var current = Serialize(item);
             if (current != item.Saved)
                 await Tree.SetAsync(key, CheckSize(current)).ConfigureAwait(false);
         }
@@ -129,6 +130,13 @@ internal sealed class OpenCollection
 
     private bool IsTracked<T>() =>
         turn.MayWrite && HasMembers<T>() && RuntimeHelpers.IsReferenceOrContainsReferences<T>();
+
+    /// <summary>The method can have moved objects into it from the state, or from another item.</summary>
+    private ByteString Serialize(TrackedItem item)
+    {
+        KeptMembers.Share(from: turn.RunningEntity, with: item);
+        return item.Serialize(turn.Context.Store);
+    }
 
     /// <summary>An item that keeps the unknown members of the one that it replaces, if there is one.</summary>
     private TrackedItem<T> Replacing<T>(ByteString? former)

@@ -204,6 +204,9 @@ public sealed class EntityTurn
 
     public override string ToString() => $"{Type}/{Key}.{Source.Invocation.Method}";
 
+    /// <summary>The object whose method runs; null: none does.</summary>
+    internal Entity? RunningEntity => entity;
+
     /// <exception cref="InvalidOperationException">The current code is not part of a turn of this entity.</exception>
     internal static EntityTurn Of(Entity entity) => ambient.Value is { } turn && turn.entity == entity
         ? turn

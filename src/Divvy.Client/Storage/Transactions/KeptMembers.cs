@@ -37,7 +37,7 @@ internal static class KeptMembers
     /// <exception cref="ShardStoreException">It is unclear which element the members belong to.</exception>
     public static void Write<T>(object holder, IBufferWriter<byte> output, T value, ShardStoreOptions options)
     {
-        if (!isUsed || !merges.TryGetValue(holder, out var merge))
+        if (!isUsed || FindMerge(holder, value, options) is not { } merge)
         {
             options.Codec.Write(output, value);
             return;
@@ -50,6 +50,14 @@ internal static class KeptMembers
             merges.AddOrUpdate(holder, next);
         else
             merges.Remove(holder);
+    }
+
+    /// <summary>If one holder has unknown members, the next write of another looks for objects that have moved from it.
+    /// </summary>
+    public static void Share(object? from, object? with)
+    {
+        if (isUsed && from is not null && with is not null && merges.TryGetValue(from, out _))
+            merges.TryAdd(with, new MemberMerge([]));
     }
 
     /// <summary>Lets a holder continue with the value of another one.</summary>
@@ -79,5 +87,13 @@ internal static class KeptMembers
         {
             throw new ShardStoreException(ShardStoreFailure.Unreadable, ambiguity.Message, ambiguity);
         }
+    }
+
+    private static MemberMerge? FindMerge<T>(object holder, T value, ShardStoreOptions options)
+    {
+        if (!merges.TryGetValue(holder, out var merge) && !ObjectOrigins.WasRead(value))
+            return null;
+        var keepsMembers = options.Serializer is JsonCallSerializer serializer && serializer.KeepsMembersOf<T>();
+        return keepsMembers && value is not null ? merge ?? new([]) : null;
     }
 }

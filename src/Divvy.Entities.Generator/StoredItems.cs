@@ -19,11 +19,13 @@ internal static class StoredItems
             .FirstOrDefault(one => one.NameColon?.Name.Identifier.ValueText is null or "name");
         var pattern = Regex.Replace(PatternOf(argument?.Expression, model), @"\*+", "*");
         var names = $"{EntitySource.Literal(TypeSource.FullNameOf(owner))}, {EntitySource.Literal(pattern)}";
+        var former = call?.ArgumentList.Arguments.FirstOrDefault(one => one != argument)?.Expression;
+        var moves = former is null || former.IsKind(SyntaxKind.NullLiteralExpression) ? "" : ", HasFormer = true";
         return from method in StorageDeclarations.MethodsOf(model.GetSymbolInfo(name))
                where EntityClass.Is(method.ContainingType, EntityClass.Library, "Entity")
                let parts = method.TypeArguments.SelectMany(type => PartsOf(type, owner, model.Compilation)).ToList()
                where !parts.Contains(null)
-               let tuples = $"TupleNames = {TypeSource.TupleNames([.. method.TypeArguments])}"
+               let tuples = $"TupleNames = {TypeSource.TupleNames([.. method.TypeArguments])}{moves}"
                select $"{EntitySource.Library}.StoredItems({names}, {string.Join(", ", parts)}, {tuples})";
     }
 

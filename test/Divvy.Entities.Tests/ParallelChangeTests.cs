@@ -117,6 +117,14 @@ public sealed class ParallelChangeTests
     public async Task NewId_InSequentialCode_IsNotReported() =>
         (await FindAsync("await Task.Delay(1); NewId(); await Retry(async () => { await Task.Delay(1); NewId(); });", "DIVVY015")).ShouldBeEmpty();
 
+    [Fact]
+    public async Task Collection_OfAMethodsTypeParameter_IsReported()
+    {
+        var found = await FindAsync("object Open<T>() => GetList<List<T[]>>(\"a\"); Open<int>(); GetList<int>(\"b\");", "DIVVY016");
+
+        found.ShouldHaveSingleItem().GetMessage().ShouldContain("type parameter T");
+    }
+
     private static async Task<List<Diagnostic>> FindAsync(string body, string id = "DIVVY014")
     {
         var source = $$"""
@@ -143,7 +151,7 @@ public sealed class ParallelChangeTests
                 private async Task M(EntityRef<A> other, List<int> all) { {{body}} }
             }
             """;
-        var analyzer = GeneratorTests.Load<DiagnosticAnalyzer>("ParallelChangeAnalyzer");
+        var analyzer = GeneratorTests.Load<DiagnosticAnalyzer>(id is "DIVVY016" ? "UnrecordedItemsAnalyzer" : "ParallelChangeAnalyzer");
         var library = MetadataReference.CreateFromFile(typeof(Fixtures.LibraryPolicy).Assembly.Location);
 
         var found = await GeneratorTests.Generate(source, out _).AddReferences(library).WithAnalyzers([analyzer]).GetAllDiagnosticsAsync();

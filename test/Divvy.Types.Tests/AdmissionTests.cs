@@ -123,7 +123,8 @@ public sealed class AdmissionTests
     public void Migration_ThatOnlyAddsAMember_DoesNotRunAgainAfterARollback()
     {
         var former = cluster.Deploy<Load>().Write(new(2));
-        var stored = cluster.Deploy<LimitedLoad>(Backfill).Write(new(2, 9));
+        var accepted = cluster.RejectBeside<LimitedLoad>(Backfill).Id;
+        var stored = cluster.Deploy<LimitedLoad>(store => Backfill(store.AcceptChange(accepted))).Write(new(2, 9));
         var unmarked = cluster.Deploy<Load>().Rewrite(stored);
 
         var version = cluster.Deploy<LimitedLoad>(Backfill);

@@ -68,13 +68,13 @@ public sealed class MarkTests
     public void Mark_OfAMemberThatAnOlderVersionDoesNotKnow_IsCopiedWithIt()
     {
         cluster.Deploy<Named>();
-        cluster.Deploy<Priced<Cents>>();
-        var newest = cluster.Deploy<Priced<Euros>>(MigratePrice);
+        cluster.Deploy<Priced<Cents?>>();
+        var newest = cluster.Deploy<Priced<Euros?>>(MigratePrice);
         var stored = newest.Write(new("a", Euros.From(7)));
 
         var copied = cluster.Join<Named>().Rewrite(stored);
 
-        newest.Read(copied).Price.Value.ShouldBe(7);
+        newest.Read(copied).Price!.Value.Value.ShouldBe(7);
     }
 
     [Fact]

@@ -51,6 +51,8 @@ internal sealed class BuildShapes
             return null;
         try
         {
+            if (InitialValues.Varies(property, owner, ((JsonCallSerializer)catalog.Serializer).Comparer))
+                return null;
             var json = JsonSerializer.SerializeToElement(InitialValues.Create(owner), owner);
             return json.TryGetProperty(member.Name, out var value) ? value.GetRawText() : null;
         }
@@ -69,7 +71,10 @@ internal sealed class BuildShapes
             return null;
         if (InitialValues.Varies(property, owner, ((JsonCallSerializer)catalog.Serializer).Comparer))
             return DifferenceKind.VaryingDefault;
-        return InitialValues.IsLost(property, owner) ? DifferenceKind.LostDefault : null;
+        if (InitialValues.IsLost(property, owner))
+            return DifferenceKind.LostDefault;
+        var isAlwaysWritten = type.Find(member) is { IsOmissible: false };
+        return isAlwaysWritten && InitialValues.IsUnwritable(property, owner) ? DifferenceKind.UnwritableDefault : null;
     }
 
     private (TypeCatalog Catalog, JsonTypeInfo Owner, JsonPropertyInfo Member)? FindMember(TypeShape shape, string name)
@@ -91,6 +96,8 @@ internal sealed class BuildShapes
             Name = declared.Name,
             IsTransient = declared.IsTransient,
             Format = declared.Format,
+            LongKeys = declared.LongKeys,
+            EmptiesMember = declared.EmptiesMember,
             TupleNames = declared.TupleNames,
         };
         var catalog = CatalogOf(place.Kind);

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
+using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Divvy.Client.Calls.Json;
 
@@ -56,6 +57,23 @@ internal static class InitialValues
 
         static bool IsInitializer(MethodCode.Instruction[] code) =>
             code is not [_, { Name: "ldnull" or "ldc.i4.0" }] && !code.Any(one => one.Argument > 0);
+    }
+
+    /// <summary>Whether a member starts as a struct that throws when it is written, as an unset
+    /// <c>ImmutableArray</c> does.</summary>
+    public static bool IsUnwritable(JsonPropertyInfo property, JsonTypeInfo owner)
+    {
+        if (property.CustomConverter is not null || !TryGet(property, owner, out var value) || value is not ValueType)
+            return false;
+        try
+        {
+            JsonSerializer.Serialize(Stream.Null, value, owner.Options.GetTypeInfo(property.PropertyType));
+            return false;
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            return true;
+        }
     }
 
     /// <summary>False: the constructor has thrown. The initializers have run before its body.</summary>

@@ -157,7 +157,11 @@ internal static class OpaqueForms
             .OrderBy(one => one.MetadataToken).Select((one, index) => ($"{one.Name}={index}", type));
         var checks = type.GetMethods(BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Static)
             .Where(one => one.Name is "Validate" or "NormalizeInput").Select(one => (one.Name, type));
+        // Other private fields can be caches. A converter that gets at an enum can write its number.
+        var enums = TypeLayout.Fields(type).Select(one => Nullable.GetUnderlyingType(one.FieldType) ?? one.FieldType)
+            .Where(one => one.IsEnum && !TypeLayout.IsFramework(one)).Distinct().Select(one => ("an enum", one));
         return type.GetProperties(Public).Select(one => (one.Name, one.PropertyType))
-            .Concat(type.GetFields(Public).Select(one => (one.Name, one.FieldType))).Concat(instances).Concat(checks);
+            .Concat(type.GetFields(Public).Select(one => (one.Name, one.FieldType)))
+            .Concat(instances).Concat(checks).Concat(enums);
     }
 }

@@ -83,9 +83,9 @@ internal static class ReadingRules
         if (TypeLayout.IsScalar(key) && key != typeof(string))
             yield break;
         if (collection.Name.Contains("Sorted", StringComparison.Ordinal))
-            yield return "merges the elements that are sorted alike";
+            yield return TypeShape.MergesSorted;
         else if (key != typeof(string) && TypeLayout.HasEquals(key))
-            yield return "merges the elements that are equal";
+            yield return TypeShape.MergesEqual;
     }
 
     private static string NameOf(object comparer) => comparer is StringComparer texts

@@ -24,4 +24,10 @@ internal sealed record StoredPlace(PlaceKind Kind, string Owner, string Name = "
 
     /// <inheritdoc cref="Place.Format"/>
     public string Format { get; init; } = "";
+
+    /// <inheritdoc cref="Place.LongKeys"/>
+    public uint LongKeys { get; init; }
+
+    /// <inheritdoc cref="Place.EmptiesMember"/>
+    public bool EmptiesMember { get; init; }
 }

@@ -84,7 +84,19 @@ internal sealed class EntityRewrite(OpenShard shard, TurnRunner turns, ValueRewr
     {
         var places = rewriter.CollectionsOf(owner, collection);
         if (places.Count > 1 && rewriter.CollectionOwners.Contains(owner))
-            throw new InvalidDataException($"The name '{collection}' fits collections of several types.");
+        {
+            throw new InvalidDataException(
+                $"The name '{collection}' fits collections of several types. Make more of their names constant, so that"
+                + " only one fits.");
+        }
+
+        if (places.Count == 0 && rewriter.IsState(owner) && !rewriter.WasRecorded(owner, collection))
+        {
+            throw new InvalidDataException(
+                $"The type of the collection '{collection}' is not recorded. Open it in {owner} with its own type, and"
+                + " not through a generic method.");
+        }
+
         var hasChanged = false;
         for (var index = 0; places.Count == 1 && index < page.Values.Count; index++)
         {

@@ -19,8 +19,11 @@ internal static class ItemPlaces
                          Type = types[^1],
                          TupleNames = items.TupleNames,
                          Format = types.Length == 1 ? "list" : $"dictionary with {TextOf(types[0])} keys",
+                         EmptiesMember = items.HasFormer,
+                         LongKeys = types.Length == 1 ? 0 : LongPartsOf(types[0]),
                      };
-        return places.DistinctBy(place => place with { TupleNames = "" })
+        return places.OrderByDescending(place => place.EmptiesMember)
+            .DistinctBy(place => place with { TupleNames = "", EmptiesMember = false })
             .GroupBy(place => place.Name).SelectMany(Distinguish);
     }
 
@@ -28,6 +31,12 @@ internal static class ItemPlaces
     private static IEnumerable<StoredPlace> Distinguish(IEnumerable<StoredPlace> same) => same.Count() == 1
         ? same
         : same.Select(place => place with { Name = $"{place.Name}({ValuePlaces.SimpleNameOf(place.Type!)})" });
+
+    private static uint LongPartsOf(Type key) => PartsOf(key).Index()
+        .Aggregate(0u, (bits, part) => part.Item == typeof(long) ? bits | (1u << part.Index) : bits);
+
+    private static IEnumerable<Type> PartsOf(Type key) =>
+        key.IsGenericType ? key.GenericTypeArguments.SelectMany(PartsOf) : [key];
 
     /// <summary>It is equal for the types of keys that are stored alike.</summary>
     private static string TextOf(Type key) => key.GenericTypeArguments switch

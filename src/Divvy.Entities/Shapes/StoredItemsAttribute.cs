@@ -17,6 +17,9 @@ public sealed class StoredItemsAttribute(string owner, string name, params objec
     /// <summary>The names of the elements of the tuples in its keys and items, with commas between them.</summary>
     public string TupleNames { get; set; } = "";
 
+    /// <summary>Whether the collection takes its items from a member of the state.</summary>
+    public bool HasFormer { get; set; }
+
     internal string Name => name;
 
     /// <summary>Null: another class opens the collection, or trimming has removed that code.</summary>

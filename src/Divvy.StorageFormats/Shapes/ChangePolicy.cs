@@ -29,6 +29,7 @@ internal static class ChangePolicy
                     DifferenceKind.MigratedKey or DifferenceKind.RevertsStored or DifferenceKind.RawMarks => follows,
                     DifferenceKind.GainedMember => wasMigrated && !differences.Exists(IsMigratedAway),
                     DifferenceKind.LostNumber or DifferenceKind.UnclearParameter => follows,
+                    DifferenceKind.MergedElements or DifferenceKind.MovedBit or DifferenceKind.OtherSource => follows,
                     DifferenceKind.RemovedMember or DifferenceKind.DropsMark => false,
                     _ => true,
                 };
@@ -43,6 +44,19 @@ internal static class ChangePolicy
             one.Kind == DifferenceKind.LostMember && older.MigratedMembers.Contains(one.WrittenMember);
     }
 
+    /// <summary>The members that an earlier migration has converted, and that the newer version would read as they are,
+    /// because a later migration has brought their names back.</summary>
+    /// <param name="comparison">Its writer is the older version.</param>
+    /// <param name="older">That version.</param>
+    public static IEnumerable<ShapeChange> Unmigrated(ShapeComparison comparison, ShapeVersion older) =>
+        from one in older is { HasRules: true, MigratedMembers.Count: > 0 } ? comparison.Places : []
+        from pair in one.Root.Reach().Skip(1)
+        where pair is { IsConverted: false, Written: { Mark: 0, Formers.Count: 0 }, Read.Formers.Count: > 0 }
+        from member in pair.Written.Data
+        let back = new Difference(DifferenceKind.ReusedName, pair.Read.Text, pair.Written, pair.Read, member.Name)
+        where pair.Read.Find(member.Name) is not null && older.MigratedMembers.Contains(back.WrittenMember)
+        select ChangeTexts.Forward(one.Place, back with { Owner = pair.Read }, gained: null, wasMigrated: true);
+
     /// <summary>The changes for which the older version cannot read what the newer one writes.</summary>
     /// <param name="comparison">Its writer is the newer version.</param>
     /// <param name="older">The other version.</param>
@@ -54,7 +68,11 @@ internal static class ChangePolicy
     {
         foreach (var (place, root) in comparison.Differences.Any() ? comparison.Places : [])
         {
-            foreach (var difference in root.Collect().Where(IsBreaking))
+            var breaking = root.Collect().FindAll(IsBreaking);
+            // A migration that changes members is reported by those.
+            if (breaking.Exists(one => one.Kind != DifferenceKind.DropsMark))
+                breaking.RemoveAll(one => one.Kind == DifferenceKind.DropsMark);
+            foreach (var difference in breaking)
                 yield return ChangeTexts.Backward(place, difference, isRollback);
         }
 
@@ -64,10 +82,23 @@ internal static class ChangePolicy
             DifferenceKind.GainedMember => older.MigratedMembers.Contains(difference.ReadMember),
             DifferenceKind.LostNumber or DifferenceKind.LostParameter or DifferenceKind.UnclearParameter => false,
             DifferenceKind.UnusedMigration or DifferenceKind.MigratedKey or DifferenceKind.RevertsStored => false,
-            DifferenceKind.DropsMark => false,
+            DifferenceKind.OtherSource or DifferenceKind.MovedBit => false,
+            // Version 0.4.0 has admitted such a rollback, and its upgrade must start.
+            DifferenceKind.DropsMark => comparison.HasRules,
             _ => !(isRestricted && difference is { IsOfRange: true, Owner: not null }),
         };
     }
+
+    /// <summary>The collections to which a newer version moves what an older one expects in its state.</summary>
+    /// <param name="newer">The newer version.</param>
+    /// <param name="older">The older version.</param>
+    /// <param name="isRollback">The older version is the one that starts.</param>
+    public static IEnumerable<ShapeChange> Moved(ShapeIndex newer, ShapeIndex older, bool isRollback) =>
+        from place in newer.Places.Values
+        where place.EmptiesMember && !older.Places.ContainsKey(place.Id)
+        where older.Places.ContainsKey(Place.IdOf(PlaceKind.State, place.Owner, ""))
+        let moved = new Difference(DifferenceKind.MovedItems, place.Path, newer[place.Type], newer[place.Type])
+        select ChangeTexts.Backward(place, moved, isRollback);
 
     /// <summary>The changes for which a build that equals a version further back could also be a rename.</summary>
     /// <param name="comparison">Its writer is the version that has run last.</param>

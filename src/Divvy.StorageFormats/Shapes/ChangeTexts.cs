@@ -76,6 +76,11 @@ internal static class ChangeTexts
                 $"{subject}.{member} has a migration, which would run again after the older [JsonExtensionData] had"
                 + " copied it",
             DifferenceKind.GainedRule => $"the older {subject} {difference.Details.Read}",
+            DifferenceKind.MovedItems => $"the collection {subject} empties a member of the state",
+            DifferenceKind.DropsMark => $"{subject} has a migration, which the older version would not undo",
+            DifferenceKind.MergedElements =>
+                $"{subject} has the new member '{member}', and an older set would merge elements that differ only"
+                + " in it",
             DifferenceKind.LostMember when isDropped => $"a migration would drop the new member {subject}.{member}",
             DifferenceKind.LostMember => $"{subject}.{member} is no longer computed or ignored",
             DifferenceKind.RemovedMember => $"{subject}.{member} is stored again after [RemovedMembers] has named it",
@@ -97,6 +102,12 @@ internal static class ChangeTexts
         var keep = difference.Owner is null && newer.Kind != TypeKind.Object
             ? "Add a method or class with the new type beside the former one"
             : $"Keep writing the former shape with store.AddMigration<{type}V1, {type}>(convert, revert)";
+        if (difference.IsOfFormat)
+            keep = "Add a collection with another name";
+        if (kind == DifferenceKind.MovedItems)
+            keep = "Keep using the member";
+        if (kind == DifferenceKind.DropsMark)
+            keep = "Give the migration a second function";
         if (kind == DifferenceKind.RemovedMember)
             keep = "Give the member another name";
         if (isDropped)
@@ -107,7 +118,8 @@ internal static class ChangeTexts
             keep = "First deploy a version that only allows unknown members";
         if (kind == DifferenceKind.LostMember && older.Overwrites(member))
             keep = "Give the stored member another name";
-        if (kind is DifferenceKind.GainedRule or DifferenceKind.OtherForm || isFirstDerived)
+        if (kind is DifferenceKind.GainedRule or DifferenceKind.OtherForm or DifferenceKind.MergedElements
+            || isFirstDerived)
             keep = "Undo that change";
         var running = $"Instances of an older version are running, and could not read what this one writes: {cause}.";
         return new(id, place, running, $"{keep}, or stop those instances. {accept}") { IsOfRollout = true };
@@ -144,7 +156,13 @@ internal static class ChangeTexts
 
     private static string ConditionOf(Difference difference) => difference switch
     {
-        { Kind: DifferenceKind.ReusedName } => "If those values still mean the same, or none is left",
+        { Kind: DifferenceKind.ReusedName or DifferenceKind.ReusedPosition } =>
+            "If those values still mean the same, or none is left",
+        { Kind: DifferenceKind.MergedElements } => "If no two elements differ only in that member",
+        { Kind: DifferenceKind.DropsMark } => "If the migration only adds members, and leaves the others as they are",
+        { Kind: DifferenceKind.OtherSource } => "If that conversion is right for these values too",
+        { Kind: DifferenceKind.MovedItems } => "If the older version only adds items, and never reads them",
+        { Kind: DifferenceKind.MovedBit } => "If no value combines several members",
         { Kind: DifferenceKind.OtherForm or DifferenceKind.GainedRule }
             or { Written.Kind: TypeKind.Opaque, Read.Kind: TypeKind.Opaque } => "If every value is read as before",
         _ => "If no value is affected",
@@ -169,10 +187,20 @@ internal static class ChangeTexts
             DifferenceKind.GainedRule => $"{subject} now {difference.Details.Read}",
             DifferenceKind.ReusedName =>
                 $"{subject} has the new member '{member}', and would read what an earlier one of that name has stored",
+            DifferenceKind.ReusedPosition =>
+                $"the new parameter '{member}' would get the stored arguments of '{difference.Details.Written}'",
+            DifferenceKind.OtherSource =>
+                $"{subject} is stored as {written.Text}, and would be converted by the migration from {read.Text}",
             DifferenceKind.VaryingDefault =>
                 $"the new member {subject}.{member} has another default each time that a stored value is read",
             DifferenceKind.LostDefault =>
                 $"stored values would not get the initial value of the new member {subject}.{member}",
+            DifferenceKind.UnwritableDefault =>
+                $"stored values would get a default for the new member {subject}.{member} that cannot be written",
+            DifferenceKind.MergedElements =>
+                $"{subject} has lost its member '{member}', so a set would merge elements that differ only in it",
+            DifferenceKind.MovedBit =>
+                $"{subject}.{member} has another number, and without [Flags] a combination of members keeps its own",
             DifferenceKind.SkipsMigration or DifferenceKind.UnusedMigration =>
                 $"the JSON of {written.Text} looks like that of {read.Text}, so its migration would never run",
             DifferenceKind.LostMember or DifferenceKind.LostNumber or DifferenceKind.LostName =>
@@ -230,7 +258,12 @@ internal static class ChangeTexts
                 "Keep the former type and its converter, add a type with another name, and declare a migration.",
             DifferenceKind.GainedRule => "Undo that change.",
             DifferenceKind.ReusedName => "Give it another name.",
+            DifferenceKind.ReusedPosition => $"Keep '{difference.Details.Written}' before it, with a default value.",
+            DifferenceKind.OtherSource => $"Declare a migration from {written.Text} too.",
             DifferenceKind.VaryingDefault => "Give it a constant default or none, and set it in a method.",
+            DifferenceKind.UnwritableDefault => "Make it nullable, or make it a property with an initializer.",
+            DifferenceKind.MergedElements => $"Restore it. {remove}",
+            DifferenceKind.MovedBit => "Keep the number of each member.",
             DifferenceKind.LostDefault =>
                 "If it has init, use set instead. Otherwise give the type a constructor without parameters.",
             DifferenceKind.LostMember when read.Rules.Contains(TypeShape.RejectsUnknown) && gained is null =>
@@ -247,10 +280,12 @@ internal static class ChangeTexts
             DifferenceKind.LostNumber =>
                 $"If it was renamed, add [JsonStringEnumMemberName(\"{member}\")] to it. {remove}",
             DifferenceKind.LostName =>
-                $"If it was renamed, add [JsonStringEnumMemberName(\"{written.Find(member)!.Spelling}\")] to it.",
+                $"If it was renamed, add [JsonStringEnumMemberName(\"{written.Find(member)!.Spelling}\")] to it."
+                + " Otherwise keep it, because stored values can have its name.",
             DifferenceKind.LostDerived => $"Add [JsonDerivedType(typeof(...), \"{member}\")] to {read.Text}.",
             DifferenceKind.GainedRequired => "Make it optional, with a default value.",
             DifferenceKind.LostParameter => "Keep it, with a default value.",
+            _ when difference.IsOfFormat => "Copy the items into a collection with another name.",
             DifferenceKind.MovedParameter => "Arguments are matched by their position, so add new parameters last.",
             DifferenceKind.UnclearParameter => "Rename it and add the other parameter in separate deployments.",
             DifferenceKind.MovedElement => "Elements are stored by their position, so add new ones last.",

@@ -18,6 +18,9 @@ internal sealed record Difference(
     /// <summary>It is in the keys of a dictionary, which no migration converts.</summary>
     public bool IsOfKey { get; init; }
 
+    /// <summary>It is in the kind of a collection or in its keys, which no migration converts.</summary>
+    public bool IsOfFormat { get; init; }
+
     /// <summary>Version 0.4.0 could not see it, and may have admitted it.</summary>
     public bool IsOfReleasedWriter { get; init; }
 

@@ -76,4 +76,25 @@ internal enum DifferenceKind
 
     /// <summary>The reader gets plain JSON, in which the values of a migration have either form.</summary>
     RawMarks,
+
+    /// <summary>The reader lacks a member of the elements of a set, so it merges those that differ only in it.
+    /// </summary>
+    MergedElements,
+
+    /// <summary>A member of an enum has another number, and values may combine it with others without
+    /// <c>[Flags]</c>.</summary>
+    MovedBit,
+
+    /// <summary>A member is new, and the default that stored values get cannot be written.</summary>
+    UnwritableDefault,
+
+    /// <summary>A parameter is new, but another version has stored the arguments of a different one at its position.
+    /// </summary>
+    ReusedPosition,
+
+    /// <summary>A value would get the migration of another type, which only looks like its own.</summary>
+    OtherSource,
+
+    /// <summary>The writer moves the items of a member of the state to a collection that the reader lacks.</summary>
+    MovedItems,
 }

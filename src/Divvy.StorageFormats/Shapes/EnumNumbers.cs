@@ -67,6 +67,19 @@ internal sealed class EnumNumbers
         }
     }
 
+    /// <summary>C# also combines the members of an enum without <c>[Flags]</c>, and such a value has no name to keep.
+    /// Returns a member that has another number, if all of one version are bits that go beyond counting.</summary>
+    public static string? FindMovedBit(TypeShape written, TypeShape read)
+    {
+        if (written.Kind != TypeKind.Enum || !(HasOnlyBits(written) || HasOnlyBits(read)))
+            return null;
+        var moved = written.Members.Where(one => read.Find(one.Name) is { } same && same.Number != one.Number);
+        return moved.FirstOrDefault()?.Name;
+
+        static bool HasOnlyBits(TypeShape type) => type.Members.Any(one => one.Number > 2)
+            && type.Members.All(one => one.Number == 0 || long.IsPow2(one.Number));
+    }
+
     public long ToOwn(long stored) => Convert(stored, toOwn);
 
     public long ToStored(long own) => Convert(own, toStored);

@@ -28,6 +28,26 @@ internal static class ReusedNames
                select ChangeTexts.Forward(place.Place, reuse with { Owner = one.Read }, gained: null);
     }
 
+    /// <summary>The new parameters at whose position another version has stored the arguments of a different one.
+    /// </summary>
+    /// <param name="build">The build.</param>
+    /// <param name="predecessor">The version that has run last.</param>
+    /// <param name="others">All versions, also those that were rolled back.</param>
+    public static IEnumerable<ShapeChange> FindPositions(
+        ShapeIndex build, ShapeIndex predecessor, IEnumerable<ShapeIndex> others) =>
+        from place in build.Places.Values
+        where place.Kind == PlaceKind.Arguments && predecessor.Places.ContainsKey(place.Id)
+        let known = predecessor[predecessor.Places[place.Id].Type].Members.Count
+        let read = build[place.Type]
+        from other in read.Members.Count > known ? others : []
+        where other.Places.GetValueOrDefault(place.Id) is { IsTransient: false }
+        let written = other[other.Places[place.Id].Type]
+        from both in written.Members.Zip(read.Members).Skip(known)
+        where both.First.Name != both.Second.Name
+        let reuse = new Difference(DifferenceKind.ReusedPosition, read.Text, written, read, both.Second.Name)
+        select ChangeTexts.Forward(
+            other.Places[place.Id], reuse with { Details = (both.First.Name, "") }, gained: null);
+
     /// <summary>The type that each pair's values end up in. Behind a first migration, that is its target, which reads
     /// the values of earlier versions directly if they look like its own.</summary>
     private static IEnumerable<(TypePair Pair, TypeShape Read)> ReadersOf(ShapeComparison last)

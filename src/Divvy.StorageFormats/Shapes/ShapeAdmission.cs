@@ -188,6 +188,7 @@ internal sealed class ShapeAdmission
         {
             var comparison = ShapeComparison.Of(versions[older], versions[newer]);
             var forward = ChangePolicy.Forward(comparison, next.Versions[older], place => Follows(older, newer, place));
+            forward = forward.Concat(ChangePolicy.Unmigrated(comparison, next.Versions[older]));
             // What is stored was checked when the newer version was recorded.
             var open = forward.Where(change => !isRecorded || change.Place.IsTransient);
             changes.AddRange(own == older ? open.Select(ChangeTexts.BesideNewer) : open);
@@ -203,6 +204,7 @@ internal sealed class ShapeAdmission
                 next.Versions[newer].HasUnmarkedValues = true;
             var isRestricted = restrictions.Contains(own == older ? rank : older);
             changes.AddRange(ChangePolicy.Backward(comparison, next.Versions[older], isRestricted, own == older));
+            changes.AddRange(ChangePolicy.Moved(versions[newer], versions[older], own == older));
         }
         return changes;
     }
@@ -215,7 +217,8 @@ internal sealed class ShapeAdmission
             return skips ? ChangePolicy.Skipping(ShapeComparison.Of(versions[last], versions[own])) : [];
         }
         var earlier = Lineage(last).Skip(1).Select(index => versions[index]);
-        var reused = ReusedNames.Find(versions[own], versions[last], earlier);
+        var reused = ReusedNames.Find(versions[own], versions[last], earlier)
+            .Concat(ReusedNames.FindPositions(versions[own], versions[last], versions));
         return applicant.CheckDefault is { } check
             ? reused.Concat(ChangePolicy.WrongDefaults(ShapeComparison.Of(versions[last], versions[own]), check))
             : reused;

@@ -91,8 +91,8 @@ internal sealed class ShapeBinding
         where type.Find(member.Name) is null && !type.HasRemoved(member.Name)
         select member.Name;
 
-    /// <summary>The members of a type whose enums or migration have changed their default, with the stored JSON of
-    /// their first one. A value that is older than such a member keeps the meaning that it had.</summary>
+    /// <summary>The members of a type whose default has changed, with the stored JSON of their first one. A value that
+    /// is older than such a member keeps the meaning that it had.</summary>
     public IEnumerable<(string Member, string Json, bool NeedsMigration)> FormerDefaultsOf(string type)
     {
         foreach (var member in admitted?.Types.GetValueOrDefault(type)?.Data ?? [])
@@ -104,18 +104,20 @@ internal sealed class ShapeBinding
             var parts = admitted!.Reach([member.Type]).ToList();
             if (parts.Exists(part => part.Formers.Count > 0) && !recorded.Reach([first.Type]).Any(HasMigration))
                 yield return (member.Name, json, true);
-            else if (HasOtherDefault(member, json) && (admitted.HasEnum(member) || HasOnlyNestedEnums(parts)))
+            else if (HasOtherDefault(member, json) && (admitted.HasEnum(member) || IsKept(parts, recorded)))
                 yield return (member.Name, json, false);
         }
 
         static bool HasMigration(TypeShape part) => part.Formers.Count > 0 || part.Mark != 0;
 
-        static bool HasOnlyNestedEnums(List<TypeShape> parts) =>
-            parts.Exists(part => part.IsNumbered) && !parts.Exists(HasMigration);
+        // Version 0.4.0 has kept only defaults with enums, so its values have had the later ones.
+        static bool IsKept(List<TypeShape> parts, ShapeIndex recorded) =>
+            (recorded.HasRules || parts.Exists(part => part.IsNumbered)) && !parts.Exists(HasMigration);
 
         static bool HasOtherDefault(MemberShape member, string json) =>
             member is { DefaultJson: not "", IsOmissible: false }
-            && json != member.DefaultJson && json[0] == '"' == (member.DefaultJson[0] == '"');
+            && json != member.DefaultJson
+            && (member.DefaultJson is "null" || json[0] == '"' == (member.DefaultJson[0] == '"'));
     }
 
     /// <summary>Why a caller must not use a place; null: it may.</summary>

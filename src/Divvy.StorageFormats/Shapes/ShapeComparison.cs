@@ -28,6 +28,9 @@ internal sealed class ShapeComparison
     /// <summary>The writer's places that the reader has too.</summary>
     public List<(Place Place, TypePair Root)> Places { get; } = [];
 
+    /// <summary>False: version 0.4.0 has recorded the writer.</summary>
+    public bool HasRules => writer.HasRules;
+
     /// <summary>The classes, structs and enums.</summary>
     public IEnumerable<TypePair> Pairs => pairs.Values;
 
@@ -51,6 +54,7 @@ internal sealed class ShapeComparison
         }
         comparison.ComparePairs();
         comparison.CompareUses();
+        comparison.NoteMerged();
         return comparison;
     }
 
@@ -64,10 +68,15 @@ internal sealed class ShapeComparison
         var root = new TypePair(
             written.Type is "" ? nothing : writer.Written(written.Type), read.Type is "" ? nothing : reader[read.Type]);
         var at = new Site(root, "the type", Owner: null);
+        if (written.Format == read.Format && (written.LongKeys & ~read.LongKeys) != 0 && reader.HasRules)
+        {
+            var keys = at with { Subject = "the type of the keys" };
+            keys.AddOfFormat(DifferenceKind.Narrower, nameof(Int64), nameof(Int32));
+        }
         if (written.Format != read.Format)
         {
             at = at with { Subject = "the collection" };
-            at.Add(DifferenceKind.OtherType, new() { Name = written.Format }, new() { Name = read.Format });
+            at.AddOfFormat(DifferenceKind.OtherType, written.Format, read.Format);
         }
         else if (written.Type is "" || read.Type is "")
         {
@@ -106,6 +115,16 @@ internal sealed class ShapeComparison
         }
     }
 
+    private void NoteMerged()
+    {
+        var inSets = Pairs.Where(pair => pair.IsMerged).SelectMany(pair => pair.Collect());
+        foreach (var lost in inSets.Where(one => one.Kind == DifferenceKind.LostMember).Distinct().ToList())
+        {
+            var pair = Pairs.First(one => one.Differences.Contains(lost));
+            pair.Differences.Add(lost with { Kind = DifferenceKind.MergedElements });
+        }
+    }
+
     /// <summary>Only a position and a mark tell what has written a value with a converter.</summary>
     private void CompareUses()
     {
@@ -139,6 +158,8 @@ internal sealed class ShapeComparison
         var own = Use(value, target, chosen).Pair;
         own.Differences.AddRange(at.Pair.Differences.Skip(before.Differences));
         own.Parts.AddRange(at.Pair.Parts.Skip(before.Parts));
+        if (chosen != target && IsSourceOfOthers(value, chosen))
+            at.Add(DifferenceKind.OtherSource, value, chosen);
         if (chosen == target && IsSourceOf(value, chosen))
             at.Add(DifferenceKind.DropsMark, value, chosen);
         if (written.IsNullable && !read.IsNullable && value.IsNeverNullByRule && chosen.IsNeverNullByRule)
@@ -188,13 +209,30 @@ internal sealed class ShapeComparison
             return meant;
         if (meant is not null)
             at.Add(DifferenceKind.SkipsMigration, meant, read);
-        return chosen;
+        return chosen.Kind == TypeKind.Any && HasRunRawMigration(declared) ? read : chosen;
     }
 
     /// <summary>Whether the writer would pass a value of the reader's type through a migration.</summary>
     private bool IsSourceOf(TypeShape written, TypeShape read) => usesMigrations
         && written is { Kind: TypeKind.Object, Formers.Count: > 0 } && read is { Kind: TypeKind.Object, WrittenAs: "" }
         && ShapeFit.Choose(ShapeSample.Of(read, reader), written, writer) != written && !AreAlike(written, read);
+
+    /// <summary>A migration from plain JSON that the writer has had already was not written for its own values.
+    /// </summary>
+    private bool HasRunRawMigration(TypeShape declared) => writer.HasRules && declared.WrittenAs is ""
+        && declared.Formers.Any(former => writer[former].Kind == TypeKind.Any);
+
+    /// <summary>A source type is usually a renamed copy of the stored one. That cannot hold for a scalar, or for a type
+    /// that the writer has stored beside it.</summary>
+    private bool IsSourceOfOthers(TypeShape written, TypeShape source)
+    {
+        if (!writer.HasRules || written.Text == source.Text || written.Kind != source.Kind)
+            return false;
+        if (written.Kind is TypeKind.Number or TypeKind.Text)
+            return true;
+        var isOnlyASource = writer.Types.Values.Any(type => type.Formers.Contains(source.Name));
+        return !isOnlyASource && writer.Types.TryGetValue(source.Name, out var other) && AreAlike(other, source);
+    }
 
     /// <summary>No sample shows what a converter reads or writes.</summary>
     private static TypeShape ChooseByName(TypeShape written, TypeShape read, List<TypeShape> formers, bool isMigrating)
@@ -240,7 +278,7 @@ internal sealed class ShapeComparison
             && writer[written.Element].Formers.Count + reader[read.Element].Formers.Count > 0;
         if (written.Kind != TypeKind.Object && !isMigratedSet)
             CompareRules(written.Rules, read.Rules, written, read, at);
-        var inside = at with { Nesting = at.Nesting + 1 };
+        var inside = at with { Nesting = at.Nesting + 1, IsMerged = read.MergesElements };
         if (written.Kind == TypeKind.Dictionary)
             CompareKeys(writer[written.Key], reader[read.Key], inside with { IsOfKey = true });
         if (written.Kind is TypeKind.List or TypeKind.Dictionary)
@@ -250,6 +288,7 @@ internal sealed class ShapeComparison
         pairs.TryAdd((written.Name, read.Name), new(written, read));
         var pair = pairs[(written.Name, read.Name)];
         pair.IsConverted |= at.IsConverted;
+        pair.IsMerged |= at.IsMerged;
         at.Pair.Parts.Add(pair);
     }
 
@@ -434,6 +473,8 @@ internal sealed class ShapeComparison
 
     private void CompareEnum(TypeShape written, TypeShape read, Site at)
     {
+        if (writer.HasRules && EnumNumbers.FindMovedBit(written, read) is { } moved)
+            at.Add(DifferenceKind.MovedBit, written, read, moved);
         foreach (var member in written.Members)
         {
             var aliases = written.Members.Where(other => other.Stored == member.Stored);
@@ -464,6 +505,9 @@ internal sealed class ShapeComparison
         /// <inheritdoc cref="TypePair.IsConverted"/>
         public bool IsConverted { get; init; }
 
+        /// <inheritdoc cref="TypePair.IsMerged"/>
+        public bool IsMerged { get; init; }
+
         public Position Position { get; init; }
 
         /// <inheritdoc cref="Difference.IsOfKey"/>
@@ -471,6 +515,9 @@ internal sealed class ShapeComparison
 
         public void Add(DifferenceKind kind, TypeShape written, TypeShape read, string member = "") =>
             Add(new(kind, Subject, written, read, member));
+
+        public void AddOfFormat(DifferenceKind kind, string written, string read) =>
+            Add(new(kind, Subject, new() { Name = written }, new() { Name = read }) { IsOfFormat = true });
 
         public void Add(Difference difference) =>
             Pair.Differences.Add(difference with { Subject = Subject, Owner = Owner, IsOfKey = IsOfKey });

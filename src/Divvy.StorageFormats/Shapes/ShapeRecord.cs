@@ -22,6 +22,8 @@ internal sealed partial class ShapeRecord
     {
         var released = set.Clone();
         released.WritesMarks = false;
+        foreach (var place in released.Places)
+            (place.LongKeys, place.EmptiesMember) = (0, false);
         foreach (var type in released.Types_)
         {
             (type.WrittenBy, type.HasExtensionData) = ("", false);

@@ -10,6 +10,10 @@ internal sealed class TypePair(TypeShape written, TypeShape read)
     /// <summary>The reader passes such values through a migration, which drops unknown members.</summary>
     public bool IsConverted { get; set; }
 
+    /// <summary>The reader has such values in a set that merges equal ones, and cannot compare unknown members.
+    /// </summary>
+    public bool IsMerged { get; set; }
+
     /// <summary>Those of the types themselves, and of the scalars and collections in their members.</summary>
     public List<Difference> Differences { get; } = [];
 
@@ -26,7 +30,8 @@ internal sealed class TypePair(TypeShape written, TypeShape read)
         .Where(pair => pair.Read.Kind == TypeKind.Object)
         .LastOrDefault(pair => pair.Collect() is var all && all.Contains(one) && all.Contains(other))?.Read;
 
-    private List<TypePair> Reach()
+    /// <summary>This pair, and those inside it at any depth.</summary>
+    public List<TypePair> Reach()
     {
         List<TypePair> all = [this];
         HashSet<TypePair> seen = [this];

@@ -11,6 +11,8 @@ internal sealed partial class TypeShape
     public const string Converted = " with a converter";
     public const string RejectsNull = "cannot be null";
     public const string RejectsUnknown = "rejects unknown members";
+    public const string MergesEqual = "merges the elements that are equal";
+    public const string MergesSorted = "merges the elements that are sorted alike";
 
     /// <summary>Its name without namespaces, as messages show it.</summary>
     public string Text => Qualifiers().Replace(Name, "").Replace('[', '<').Replace(']', '>').Replace("<>", "[]");
@@ -27,6 +29,9 @@ internal sealed partial class TypeShape
 
     /// <summary>Whether it is a struct that version 0.4.0 has not recorded as <see cref="IsNeverNull"/>.</summary>
     public bool IsNeverNullByRule => Rules.Contains(RejectsNull);
+
+    /// <summary>Whether it is a set whose elements decide by their members which are the same.</summary>
+    public bool MergesElements => Form is Set && (Rules.Contains(MergesEqual) || Rules.Contains(MergesSorted));
 
     /// <summary>The members that are written and read back.</summary>
     public IEnumerable<MemberShape> Data => Members.Where(member => !member.IsComputed);

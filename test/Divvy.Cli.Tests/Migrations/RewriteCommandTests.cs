@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Text.RegularExpressions;
 using Divvy.Cli.Tests.Values;
 using Divvy.Client.Storage;
@@ -63,6 +64,26 @@ public sealed class RewriteCommandTests
     }
 
     [Fact]
+    public async Task Rewrite_OfACollectionThatIsNotRecorded_NamesIt()
+    {
+        await using var cluster = await ValueCluster.StartAsync("--shards 2");
+        cluster.ConfigureServices = services => services.AddEntity<Crate>();
+        await Get<Crate>(await cluster.AddInstanceAsync("a"), "ann").AddAsync();
+
+        (await cluster.RunAsync(Command, ExitCode.Failed)).ShouldContain("The type of the collection 'prices' is not recorded");
+    }
+
+    [Fact]
+    public async Task Rewrite_OfAConstantNameThatAPatternFits_TakesTheConstant()
+    {
+        await using var cluster = await ValueCluster.StartAsync("--shards 2");
+        cluster.ConfigureServices = services => services.AddEntity<Basket>();
+        await Get<Basket>(await cluster.AddInstanceAsync("a"), "ann").AddAsync("prices");
+
+        (await cluster.RunAsync(Command)).ShouldContain("Rewrote 0 values");
+    }
+
+    [Fact]
     public async Task Set_OfAStateWithMarks_NeedsItsExactBytes()
     {
         await using var cluster = await StockAsync();
@@ -96,5 +117,22 @@ public sealed class RewriteCommandTests
         var app = await cluster.AddInstanceAsync("b");
         await LocalCluster.SettledAsync([app], 2);
         return app;
+    }
+}
+
+public sealed class Crate : Entity
+{
+    public async Task Add() => await Open<CentPrice>().AddAsync(new(1));
+
+    [SuppressMessage("Divvy", "DIVVY016", Justification = "The test needs such a collection.")]
+    private EntityList<T> Open<T>() => GetList<T>("prices");
+}
+
+public sealed class Basket : Entity
+{
+    public async Task Add(string name)
+    {
+        await GetList<CentPrice>(name).AddAsync(new(1));
+        await GetList<string>("notes").AddAsync(name);
     }
 }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
 
 namespace Divvy.Entities.Tests.Fixtures;
 
@@ -29,6 +30,7 @@ public sealed class Shelf(ShelfCode code, EntityClient entities) : Entity<ShelfS
     [ReadOnly]
     public List<string> Notes() => State.Notes;
 
+    [SuppressMessage("Divvy", "DIVVY016", Justification = "Tests choose the types.")]
     internal EntityDictionary<TKey, TValue> Open<TKey, TValue>(string name)
         where TKey : notnull => GetDictionary<TKey, TValue>(name);
 

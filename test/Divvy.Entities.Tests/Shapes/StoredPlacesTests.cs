@@ -125,6 +125,7 @@ public sealed class StoredPlacesTests
             "local: list of Local", "moved.*: list of Byte", "named: list of Hidden", "named-*: dictionary with (String, integer) keys of String",
             "pairs: list of ValueTuple<Guid,Int32>", "rows: list of Base+Row<Int64,Guid>",
         ]);
+        places.Where(one => one.Place.EmptiesMember).Select(one => one.Place.Name).ShouldBe(["moved.*"]);
     }
 
     [Fact]

@@ -193,7 +193,7 @@ public sealed class ShapeHistoryTests
     public void MigrationThatOnlyAddsAMember_RunsForValuesWithoutIt_AndCannotBeDeleted()
     {
         var stored = Deploy<Bare>().Write(new(4));
-        var next = Join<WithSeats>(store => store.AddMigration<Bare, WithSeats>(old => new(old.Cents, old.Cents / 2)));
+        var next = Deploy<WithSeats>(store => store.AddMigration<Bare, WithSeats>(old => new(old.Cents, old.Cents / 2)));
 
         next.Read(stored).Seats.ShouldBe(2);
         next.Read(next.Write(new(4, 9))).Seats.ShouldBe(9);

@@ -106,7 +106,11 @@ public sealed class ShardStoreOptions
         ArgumentNullException.ThrowIfNull(revert);
         var added = Migration.Of(convert, revert);
         if (TypeLayout.IsScalar(added.To) && !added.To.IsEnum)
-            throw new ArgumentException($"It would change every {added.To.Name}. Migrate the type that holds it.");
+        {
+            throw new ArgumentException(
+                $"A migration with revert would change every {added.To.Name}. Migrate the type that holds it.");
+        }
+
         var reverting = Migrations.FindAll(one => one.Revert is not null);
         if (reverting.Find(one => one.To == added.To || one.To == added.From || one.From == added.To) is { } other)
             throw new ArgumentException($"{other.To.Name} is still stored as {other.From.Name}. Finish that first.");
@@ -153,7 +157,8 @@ public sealed class ShardStoreOptions
         {
             yield return new(
                 ConnectionString is null ? "Store:ConnectionStringFile" : "Store:ConnectionString",
-                "it is empty, so the values are not kept in PostgreSQL. Check its secret, or remove the setting.");
+                "it is empty, so the values are not kept in PostgreSQL. Check its secret, or remove the setting."
+                    + " With AddPostgreSqlShardStore, this stops the start.");
         }
         if (!string.IsNullOrWhiteSpace(ConnectionString) && !string.IsNullOrWhiteSpace(ConnectionStringFile))
             yield return new("Store:ConnectionString", "Store:ConnectionStringFile overrides it.");

@@ -35,13 +35,19 @@ internal sealed class ValueRewriter
         }
     }
 
-    /// <summary>The places that can have a collection with this name.</summary>
+    /// <summary>The places that can have a collection with this name. A constant name precedes patterns.</summary>
     public List<StoredPlace> CollectionsOf(string owner, string name) =>
-    [
-        .. from place in shapes.Build.Places
-           where place.Kind == PlaceKind.Items && place.HasCollection(owner, name)
-           select shapes.Find(place.Kind, place.Owner, place.Name),
-    ];
+        shapes.Find(PlaceKind.Items, owner, name) is { } constant ? [constant] :
+        [
+            .. from place in shapes.Build.Places
+               where place.Kind == PlaceKind.Items && place.HasCollection(owner, name)
+               select shapes.Find(place.Kind, place.Owner, place.Name),
+        ];
+
+    /// <summary>Whether any version has declared a collection. If this one does not, it has dropped it.</summary>
+    public bool WasRecorded(string owner, string name) => shapes.Record?.Versions
+        .SelectMany(version => version.Changes.Places)
+        .Any(place => place.Kind == PlaceKind.Items && place.HasCollection(owner, name)) == true;
 
     /// <summary>The classes that have a collection to rewrite.</summary>
     public IEnumerable<string> CollectionOwners => shapes.Build.Places

@@ -1,0 +1,59 @@
+using Divvy.Client.Shapes;
+using Divvy.Client.Storage;
+using Divvy.StorageFormats.Shapes;
+
+namespace Divvy.Types.Tests;
+
+/// <summary>Changes of a method's parameters or a collection's keys, with a rollback.</summary>
+public sealed class PlaceChangeTests
+{
+    private ShapeRecord record = new();
+    private long sessions;
+
+    [Fact]
+    public void Parameter_AtThePositionOfOneThatWasRolledBack_IsRejected()
+    {
+        Deploy(Method()).ShouldBeEmpty();
+        Deploy(Method("frames")).ShouldBeEmpty();
+        Deploy(Method()).ShouldBeEmpty();
+
+        Deploy(Method("fee")).ShouldContain("parameter 'fee' would get the stored arguments of 'frames'");
+        Deploy(Method("frames", "fee")).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public void Keys_ThatWereWidened_KeepTheFormerVersionOut()
+    {
+        var items = new StoredPlace(PlaceKind.Items, "Hive", "frames") { Type = typeof(string), Format = "dictionary with integer keys" };
+        Deploy(items).ShouldBeEmpty();
+        Deploy(items with { LongKeys = 1 }).ShouldBeEmpty();
+
+        Deploy(items).ShouldContain("the type of the keys has changed from Int32 to Int64");
+    }
+
+    [Fact]
+    public void Collection_ThatHasEmptiedAMember_KeepsTheFormerVersionOut()
+    {
+        var state = new StoredPlace(PlaceKind.State, "Hive") { Type = typeof(List<int>) };
+        var items = new StoredPlace(PlaceKind.Items, "Hive", "frames") { Type = typeof(int), Format = "list" };
+        Deploy(state).ShouldBeEmpty();
+        Deploy(state, items).ShouldBeEmpty();
+        Deploy(state).ShouldBeEmpty();
+        Deploy(state, items with { EmptiesMember = true }).ShouldBeEmpty();
+
+        Deploy(state).ShouldContain("the collection Hive.frames empties a member of the state");
+    }
+
+    private static StoredPlace Method(params string[] parameters) =>
+        new(PlaceKind.Arguments, "Hive", "Move") { Members = [.. parameters.Select(name => new StoredMember(name, typeof(int), false))] };
+
+    /// <summary>Stops all versions, and starts one. Returns why it is rejected.</summary>
+    private string Deploy(params StoredPlace[] places)
+    {
+        var shapes = new NamespaceShapes(new());
+        shapes.Declare(() => places);
+        var verdict = ShapeAdmission.Decide(record, shapes.ApplicantOf(++sessions, "") with { LiveSessions = [] });
+        record = verdict.Record;
+        return string.Concat(ShapeChange.Describe(verdict.Changes));
+    }
+}

@@ -25,7 +25,8 @@ public sealed class HotShardTests(ITestOutputHelper output)
     [Trait("Category", "Alone")]
     public async Task ShardAtFiveTimesTheMean_IsSplitAndSpreadWithinTenSeconds_AndMergedAfterwards()
     {
-        var config = new NamespaceConfig { Layout = NamespaceLayout.Ranges, Shards = Shards, MergeAfterMs = 2_000 };
+        // If the owner's light shards leave before the split, a half can move only in exchange for some of them.
+        var config = new NamespaceConfig { Layout = NamespaceLayout.Ranges, Shards = Shards, MergeAfterMs = 2_000, MoveCooldownMs = 2_000 };
         await using var cluster = await CounterCluster.StartAsync(instances: 3, config);
         await Eventually.Until(
             () => cluster.Records.Count(record => record is { Phase: ShardPhase.Stable, Owner: not null }) == Shards,

@@ -17,7 +17,7 @@ public sealed class PlaceChangeTests
         Deploy(Method("frames")).ShouldBeEmpty();
         Deploy(Method()).ShouldBeEmpty();
 
-        Deploy(Method("fee")).ShouldContain("parameter 'fee' would get the stored arguments of 'frames'");
+        Deploy(Method("fee")).ShouldContain("'fee' is new, and would get what was stored at its position as 'frames'");
         Deploy(Method("frames", "fee")).ShouldBeEmpty();
     }
 

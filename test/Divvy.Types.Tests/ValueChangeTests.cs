@@ -140,6 +140,24 @@ public sealed class ValueChangeTests
         (read.IsAlive, read.Site, read.Tags.Count).ShouldBe((true, "home", 0));
     }
 
+    [Fact]
+    public void ElementOfATuple_AtThePositionOfOneThatWasRolledBack_IsRejected()
+    {
+        cluster.Deploy<Pair>();
+        cluster.Deploy<WithFrames>();
+        cluster.Deploy<Pair>();
+
+        cluster.Reject<WithFee>().Cause.ShouldContain("stored at its position as 'Frames'");
+        cluster.Deploy<WithFrames>();
+        cluster.Deploy<WithFee>();
+    }
+
+    public sealed record Pair((int From, int To) Move);
+
+    public sealed record WithFrames((int From, int To, int Frames) Move);
+
+    public sealed record WithFee((int From, int To, int Fee) Move);
+
     public sealed class Initialized
     {
         public int Weight { get; set; }

@@ -188,7 +188,7 @@ internal static class ChangeTexts
             DifferenceKind.ReusedName =>
                 $"{subject} has the new member '{member}', and would read what an earlier one of that name has stored",
             DifferenceKind.ReusedPosition =>
-                $"the new parameter '{member}' would get the stored arguments of '{difference.Details.Written}'",
+                $"'{member}' is new, and would get what was stored at its position as '{difference.Details.Written}'",
             DifferenceKind.OtherSource =>
                 $"{subject} is stored as {written.Text}, and would be converted by the migration from {read.Text}",
             DifferenceKind.VaryingDefault =>
@@ -258,7 +258,7 @@ internal static class ChangeTexts
                 "Keep the former type and its converter, add a type with another name, and declare a migration.",
             DifferenceKind.GainedRule => "Undo that change.",
             DifferenceKind.ReusedName => "Give it another name.",
-            DifferenceKind.ReusedPosition => $"Keep '{difference.Details.Written}' before it, with a default value.",
+            DifferenceKind.ReusedPosition => $"Keep '{difference.Details.Written}' before it.",
             DifferenceKind.OtherSource => $"Declare a migration from {written.Text} too.",
             DifferenceKind.VaryingDefault => "Give it a constant default or none, and set it in a method.",
             DifferenceKind.UnwritableDefault => "Make it nullable, or make it a property with an initializer.",

@@ -88,8 +88,8 @@ internal enum DifferenceKind
     /// <summary>A member is new, and the default that stored values get cannot be written.</summary>
     UnwritableDefault,
 
-    /// <summary>A parameter is new, but another version has stored the arguments of a different one at its position.
-    /// </summary>
+    /// <summary>A parameter or a tuple's element is new, but another version has stored a different one at its
+    /// position.</summary>
     ReusedPosition,
 
     /// <summary>A value would get the migration of another type, which only looks like its own.</summary>

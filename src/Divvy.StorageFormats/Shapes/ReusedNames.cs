@@ -48,6 +48,26 @@ internal static class ReusedNames
         select ChangeTexts.Forward(
             other.Places[place.Id], reuse with { Details = (both.First.Name, "") }, gained: null);
 
+    /// <summary>The same for the elements of tuples.</summary>
+    /// <inheritdoc cref="FindPositions" path="/param"/>
+    public static IEnumerable<ShapeChange> FindElements(
+        ShapeIndex build, ShapeIndex predecessor, IEnumerable<ShapeIndex> others)
+    {
+        var added = ElementsOf(predecessor).Where(one => one.Written is null)
+            .Select(one => (one.Place.Id, one.Subject, one.Name)).ToHashSet();
+        return from one in added.Count > 0 ? others.SelectMany(ElementsOf) : []
+               where one is { Written: [_, ..], Place.IsTransient: false }
+               where added.Contains((one.Place.Id, one.Subject, one.Name))
+               let type = build[build.Places[one.Place.Id].Type]
+               let reuse = new Difference(DifferenceKind.ReusedPosition, one.Subject, type, type, one.Name)
+               select ChangeTexts.Forward(one.Place, reuse with { Details = (one.Written!, "") }, gained: null);
+
+        IEnumerable<(Place Place, string Subject, string Name, string? Written)> ElementsOf(ShapeIndex version) =>
+            from place in ShapeComparison.Of(version, build).Places
+            from element in place.Root.Reach().SelectMany(pair => pair.OtherElements)
+            select (place.Place, element.Subject, element.Name, element.Written);
+    }
+
     /// <summary>The type that each pair's values end up in. Behind a first migration, that is its target, which reads
     /// the values of earlier versions directly if they look like its own.</summary>
     private static IEnumerable<(TypePair Pair, TypeShape Read)> ReadersOf(ShapeComparison last)

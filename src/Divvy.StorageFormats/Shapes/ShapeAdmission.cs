@@ -218,7 +218,8 @@ internal sealed class ShapeAdmission
         }
         var earlier = Lineage(last).Skip(1).Select(index => versions[index]);
         var reused = ReusedNames.Find(versions[own], versions[last], earlier)
-            .Concat(ReusedNames.FindPositions(versions[own], versions[last], versions));
+            .Concat(ReusedNames.FindPositions(versions[own], versions[last], versions))
+            .Concat(ReusedNames.FindElements(versions[own], versions[last], versions));
         return applicant.CheckDefault is { } check
             ? reused.Concat(ChangePolicy.WrongDefaults(ShapeComparison.Of(versions[last], versions[own]), check))
             : reused;

@@ -339,8 +339,13 @@ internal sealed class ShapeComparison
     {
         if (writtenNames == readNames)
             return;
+        var written = writtenNames.Split(',');
         var read = readNames.Split(',');
-        var moved = writtenNames.Split(',')
+        at.Pair.OtherElements.AddRange(
+            from one in read.Index()
+            where one.Item is not "" && !written.Contains(one.Item)
+            select (at.Subject, one.Item, written.ElementAtOrDefault(one.Index)));
+        var moved = written
             .Where((name, index) => name is not "" && read.Contains(name) && read.ElementAtOrDefault(index) != name);
         if (moved.FirstOrDefault() is { } element)
             at.Add(DifferenceKind.MovedElement, new() { Name = writtenNames }, new() { Name = readNames }, element);

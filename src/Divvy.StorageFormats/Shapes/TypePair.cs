@@ -17,6 +17,10 @@ internal sealed class TypePair(TypeShape written, TypeShape read)
     /// <summary>Those of the types themselves, and of the scalars and collections in their members.</summary>
     public List<Difference> Differences { get; } = [];
 
+    /// <summary>The elements of the reader's tuples that the writer lacks, or has under another name. Neither keeps it
+    /// from reading the writer's values.</summary>
+    public List<(string Subject, string Name, string? Written)> OtherElements { get; } = [];
+
     /// <summary>The classes, structs and enums in their members.</summary>
     public List<TypePair> Parts { get; } = [];
 

@@ -25,7 +25,8 @@ internal sealed class EntityReplacement(ImportWrites writes, ImportFile file, Im
             return;
         await writes.PauseAsync(cancel);
         comparison = await CompareAsync(cancel);
-        var (back, others) = (comparison.CountTakenBack(), comparison.CountOthers());
+        var back = comparison.CountTakenBack();
+        var others = comparison.CountOthers();
         if (scope is ImportScope.Unstated && back > 0 && others > 0)
         {
             throw new CommandException(

@@ -23,7 +23,11 @@ internal sealed partial class ShapeRecord
         var released = set.Clone();
         released.WritesMarks = false;
         foreach (var place in released.Places)
-            (place.LongKeys, place.EmptiesMember) = (0, false);
+        {
+            place.LongKeys = 0;
+            place.EmptiesMember = false;
+        }
+
         foreach (var type in released.Types_)
         {
             (type.WrittenBy, type.HasExtensionData) = ("", false);

@@ -28,7 +28,7 @@ done
 $quick && $all && { echo "test.sh: --quick excludes --all and --long" >&2; exit 2; }
 $quick || [ ${#words[@]} -eq 0 ] || all=true
 
-command -v dotnet >/dev/null || { echo "test.sh: the .NET 10 SDK is missing: install it and put dotnet on PATH" >&2; exit 1; }
+command -v dotnet >/dev/null || { echo "test.sh: the .NET 11 SDK is missing: install it and put dotnet on PATH" >&2; exit 1; }
 if $all; then eng/install-peers.sh; elif ! $quick; then eng/install-peers.sh --essential; fi
 
 export AWS_EC2_METADATA_DISABLED=true DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1
@@ -82,7 +82,7 @@ run() {
   if [ "$name" != "$project" ]; then part='&Category=Alone'; elif $all; then part='&Category!=Alone'; fi
   # These start hundreds of processes, which then optimize a method only after 8,192 calls (hexadecimal 2000).
   case "$name" in Divvy.Cli.Tests|Divvy.Packages.Tests) set -- env DOTNET_TC_CallCountThreshold=2000 "$@" ;; esac
-  { time "$@" dotnet test "test/$project/bin/Release/net10.0/$project.dll" --nologo --logger "trx;LogFileName=$name.trx" \
+  { time "$@" dotnet test "test/$project/bin/Release/net11.0/$project.dll" --nologo --logger "trx;LogFileName=$name.trx" \
     --results-directory "$results" --blame-hang-timeout "$hang_timeout" --blame-hang-dump-type none --filter "$filter$part" \
     >"$results/$name.log" 2>&1; } 2>"$results/$name.processor"
   echo $? >"$results/$name.code"
@@ -94,9 +94,9 @@ run() {
 pack() {
   export DIVVY_TEST_FEED=$PWD/$results/feed DIVVY_TEST_COMMAND=$PWD/$results/command
   eng/pack.sh "$DIVVY_TEST_FEED" >"$results/pack.log" 2>&1 || { cat "$results/pack.log"; return 1; }
-  cp -R src/Divvy.Cli/bin/Release/net10.0 "$DIVVY_TEST_COMMAND"
-  local outputs=("$DIVVY_TEST_COMMAND" {samples/*,test/Divvy.{Deadly,Faulty},sim/Divvy.Programs.Node}/bin/Release/net10.0)
-  for name in "${names[@]}"; do only_computes "$name" || outputs+=("test/$name/bin/Release/net10.0"); done
+  cp -R src/Divvy.Cli/bin/Release/net11.0 "$DIVVY_TEST_COMMAND"
+  local outputs=("$DIVVY_TEST_COMMAND" {samples/*,test/Divvy.{Deadly,Faulty},sim/Divvy.Programs.Node}/bin/Release/net11.0)
+  for name in "${names[@]}"; do only_computes "$name" || outputs+=("test/$name/bin/Release/net11.0"); done
   eng/use-precompiled.sh "${outputs[@]}" && echo "   packed after $SECONDS s"
 }
 

@@ -1,13 +1,13 @@
 # From the root of the checkout: docker build -f deploy/Dockerfile -t divvy:0.4.0 .
 # Without the labs, benchmarks and demos: docker build -f deploy/Dockerfile --target server -t divvy-server:0.4.0 .
-FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
+FROM mcr.microsoft.com/dotnet/sdk:11.0 AS build
 COPY . /source
 RUN dotnet publish /source/src/Divvy.Cli --use-current-runtime -p:PublishReadyToRun=true -o /app
 
 FROM build AS build-server
 RUN dotnet publish /source/src/Divvy.Cli --use-current-runtime -p:PublishReadyToRun=true -p:WithoutLab=true -o /server
 
-FROM mcr.microsoft.com/dotnet/aspnet:10.0 AS base
+FROM mcr.microsoft.com/dotnet/aspnet:11.0 AS base
 WORKDIR /app
 ENV ASPNETCORE_HTTP_PORTS=
 EXPOSE 2379 2380 8080
@@ -23,7 +23,8 @@ COPY --from=build /app /app
 # With Node.js, for the emulators of Kinesis and DynamoDB.
 FROM runtime AS streams-lab
 USER root
-RUN apt-get update && apt-get install -y --no-install-recommends nodejs npm && rm -rf /var/lib/apt/lists/*
+COPY --from=node:26-slim /usr/local /usr/local
+RUN apt-get update && apt-get install -y --no-install-recommends libatomic1 && rm -rf /var/lib/apt/lists/*
 USER 1654
 
 FROM runtime

@@ -13,8 +13,6 @@ missing=()
 need() { command -v "$1" >/dev/null || missing+=("$2"); }
 need etcd etcd-server
 need etcdctl etcd-client
-need node nodejs
-need npm npm
 need pkill procps
 need curl curl
 need gcc gcc
@@ -55,6 +53,16 @@ if [ ${#missing[@]} -gt 0 ]; then
   else
     echo "!! ${missing[*]} missing: install them (Debian: apt-get install ${missing[*]}), or their tests are skipped"
   fi
+fi
+
+# Debian's Node.js is too old.
+nodejs=$HOME/.cache/divvy/nodejs
+if ! command -v node >/dev/null && command -v micromamba >/dev/null && [ -w /usr/local/bin ]; then
+  echo "== installing nodejs"
+  micromamba create -y -q -p "$nodejs" -c conda-forge 'nodejs>=26' >/dev/null 2>&1 && ln -s "$nodejs"/bin/{node,npm} /usr/local/bin
+fi
+if command -v node >/dev/null && [ "$(node -p 'parseInt(process.versions.node)')" -lt 26 ]; then
+  echo "!! Node.js $(node --version) is on PATH, but the tests need 26 or later"
 fi
 
 # Debian has no Helm.

@@ -12,7 +12,7 @@ case "$(uname -sm)" in
   "Linux aarch64") platform=linux-arm64 ;;
   *) exit 0 ;;
 esac
-for library in "$root"/src/*/obj/Release/net10.0/precompiled/"$platform"/*.dll; do
+for library in "$root"/src/*/obj/Release/net11.0/precompiled/"$platform"/*.dll; do
   for directory in "$@"; do
     copy=$directory/${library##*/}
     if [ -f "$copy" ]; then cp "$library" "$copy"; fi

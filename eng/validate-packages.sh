@@ -12,7 +12,7 @@ version=0.4.0 commit=f54430f5
 if [ -z "${BASELINE:-}" ]; then
   work=$(mktemp -d)
   trap 'rm -rf "$work"' EXIT
-  git -C "$root" archive "$commit" | tar -x -C "$work"
+  "$root/eng/extract-release.sh" "$commit" "$work"
   BASELINE=$work/packages
   "$work/eng/pack.sh" "$BASELINE" >/dev/null
 fi

@@ -11,7 +11,7 @@ set -euo pipefail
 release=f54430f5
 root=$(cd "$(dirname "$0")/.." && pwd)
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/divvy-tests
-output=bin/Release/net10.0
+output=bin/Release/net11.0
 node=Divvy.Programs.Node
 
 reject() { echo "soak.sh: $1" >&2; exit 2; }
@@ -32,17 +32,16 @@ precompile() {
 
 # Compiles this checkout's interpreter with the release's libraries and generator, which stay in the cache.
 build_release() {
-  local sources=$cache/soak-$release
+  local sources=$cache/sources-$release
   if [ ! -d "$sources" ]; then
     git -C "$root" cat-file -e "$release" 2>/dev/null || reject "This clone lacks commit $release: fetch its history, or pass --no-upgrades."
-    mkdir -p "$sources.partial"
-    git -C "$root" archive "$release" | tar -x -C "$sources.partial"
+    "$root/eng/extract-release.sh" "$release" "$sources.partial"
     mv "$sources.partial" "$sources"
   fi
   rm -rf "$sources/sim"
   tar -c -C "$root" --exclude=bin --exclude=obj sim | tar -x -C "$sources"
   build "$sources/sim/$node" -p:SourceRevisionId=$release -p:IsFormerRelease=true
-  cp -R "$sources/sim/$node/$output" "$copies/previous"
+  cp -R "$sources/sim/$node"/bin/Release/net* "$copies/previous"
   SourceRevisionId=$release precompile "$sources" "$copies/previous"
   options+=(--previous "$copies/previous/$node")
 }

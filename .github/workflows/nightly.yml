@@ -17,7 +17,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 240
     env:
-      SIM: sim/Divvy.Simulation/bin/Release/net10.0/divvy-sim
+      SIM: sim/Divvy.Simulation/bin/Release/net11.0/divvy-sim
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-dotnet@v4
@@ -41,7 +41,7 @@ jobs:
         with:
           global-json-file: global.json
       - run: dotnet build -c Release sim/Divvy.Simulation
-      - run: sim/Divvy.Simulation/bin/Release/net10.0/divvy-sim mutants --jobs "$(nproc)"
+      - run: sim/Divvy.Simulation/bin/Release/net11.0/divvy-sim mutants --jobs "$(nproc)"
       - if: ${{ !cancelled() }}
         run: cat artifacts/mutants/table.md >>"$GITHUB_STEP_SUMMARY"
 

@@ -28,7 +28,7 @@ jobs:
     # The long run takes 70 minutes on two fast cores.
     timeout-minutes: 240
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl git libicu72 python3
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl git libatomic1 libicu72 python3
       - uses: actions/checkout@v4
         with:
           # The upgrade tests build earlier releases.
@@ -37,6 +37,9 @@ jobs:
       - uses: actions/setup-dotnet@v4
         with:
           global-json-file: global.json
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
       # test.sh takes Helm and RabbitMQ from conda-forge.
       - uses: mamba-org/setup-micromamba@v2
         with:

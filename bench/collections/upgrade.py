@@ -26,7 +26,7 @@ def build(version):
     shutil.copytree(SAMPLE, work, ignore=shutil.ignore_patterns("bin", "obj", "divvy-data", "*.csproj"))
     for name, (sdk, references) in PROJECTS.items():
         (work / name / f"{name}.csproj").write_text(
-            f'<Project Sdk="Microsoft.NET.Sdk{sdk}"><PropertyGroup><TargetFramework>net10.0</TargetFramework><Nullable>enable</Nullable>'
+            f'<Project Sdk="Microsoft.NET.Sdk{sdk}"><PropertyGroup><TargetFramework>net11.0</TargetFramework><Nullable>enable</Nullable>'
             f"<ImplicitUsings>enable</ImplicitUsings><NuGetAudit>false</NuGetAudit></PropertyGroup><ItemGroup>{references}</ItemGroup></Project>")
     for file, old, new in CHANGES if version == 2 else []:
         text = (work / file).read_text()

@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 const root = `${import.meta.dirname}/../..`;
-const app = process.env.APP ?? `${root}/samples/Scores/bin/Release/net10.0/Scores`;
+const app = process.env.APP ?? `${root}/samples/Scores/bin/Release/net11.0/Scores`;
 const [pictures, later = 600] = process.argv.slice(2);
 const [port, folder, nodes] = [+(process.env.PORT ?? 23900), mkdtempSync(`${tmpdir()}/divvy-incident-`), new Map()];
 process.on('exit', () => {
@@ -22,7 +22,7 @@ process.on('exit', () => {
 });
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1));
 
-const divvy = (...line) => execFileSync(`${root}/src/Divvy.Cli/bin/Release/net10.0/divvy`, line, { encoding: 'utf8' }).trim();
+const divvy = (...line) => execFileSync(`${root}/src/Divvy.Cli/bin/Release/net11.0/divvy`, line, { encoding: 'utf8' }).trim();
 const token = divvy('users', 'add', 'ops', '--role', 'admin', '--file', `${folder}/users.json`);
 const admin = number => `http://127.0.0.1:${port + 20 + number}`;
 const get = (number, path) => fetch(`${admin(number)}/${path}`, { headers: { authorization: `Bearer ${token}` } }).then(one => one.text());
@@ -57,7 +57,7 @@ function load(targets, perSecond, keyOf) {
 }
 
 async function open(number) {
-    const { chromium } = createRequire(import.meta.url)(`${root}/test/Divvy.WebConsole.Tests/bin/Release/net10.0/.playwright/package`);
+    const { chromium } = createRequire(import.meta.url)(`${root}/test/Divvy.WebConsole.Tests/bin/Release/net11.0/.playwright/package`);
     const browser = await chromium.launch({
         executablePath: execSync('command -v chromium').toString().trim(),
         args: ['--disable-gpu', '--disable-lcd-text', '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1'],

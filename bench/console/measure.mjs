@@ -15,7 +15,7 @@ import { createRequire } from 'node:module';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 const root = `${import.meta.dirname}/../..`;
-const divvy = process.env.PROGRAM ?? `${root}/src/Divvy.Cli/bin/Release/net10.0/divvy`;
+const divvy = process.env.PROGRAM ?? `${root}/src/Divvy.Cli/bin/Release/net11.0/divvy`;
 const port = +(process.env.PORT ?? 23890);
 const [listen, http] = [`127.0.0.1:${port}`, `127.0.0.1:${port + 1}`];
 const children = [];
@@ -89,7 +89,7 @@ const frameTimes = (page, seconds) => page.locator('canvas').first().evaluate((c
 }), seconds);
 
 async function measure(shards, seconds) {
-    const { chromium } = createRequire(import.meta.url)(`${root}/test/Divvy.WebConsole.Tests/bin/Release/net10.0/.playwright/package`);
+    const { chromium } = createRequire(import.meta.url)(`${root}/test/Divvy.WebConsole.Tests/bin/Release/net11.0/.playwright/package`);
     const server = await serve(divvy, shards);
     run(divvy, `client --server http://${listen} --namespace big --clients 20 --duration 0s`);
     const browser = await chromium.launch({

@@ -19,7 +19,7 @@ from harness.comparing import report
 from harness.network import ask, call, free_port, now, until
 from harness.processes import Processes, megabytes, processor_seconds
 
-BENCHMARKS = BENCH / "Divvy.Benchmarks/bin/Release/net10.0/Divvy.Benchmarks"
+BENCHMARKS = BENCH / "Divvy.Benchmarks/bin/Release/net11.0/Divvy.Benchmarks"
 
 
 class Servers(Processes):

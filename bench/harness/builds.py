@@ -3,7 +3,7 @@ import functools, os, pathlib, shutil, subprocess, sys, tempfile
 
 BENCH = pathlib.Path(__file__).resolve().parents[1]
 ROOT = BENCH.parent
-DIVVY = os.environ.get("DIVVY") or str(ROOT / "src/Divvy.Cli/bin/Release/net10.0/divvy")
+DIVVY = os.environ.get("DIVVY") or str(ROOT / "src/Divvy.Cli/bin/Release/net11.0/divvy")
 RELEASE = os.environ.get("RELEASE", "f54430f5")
 # Outside the checkout, whose build settings must not apply.
 APPS = pathlib.Path(os.environ.get("APPS", f"{tempfile.gettempdir()}/divvy-apps")).resolve()
@@ -33,8 +33,7 @@ def release_sources():
     """They are kept under their commit, because a name such as HEAD~1 moves."""
     commit = run("git", "-C", ROOT, "rev-parse", "--short=8", RELEASE).strip()
     sources = APPS / "source" / commit
-    sources.mkdir(parents=True, exist_ok=True)
-    run("sh", "-c", 'git -C "$0" archive "$1" | tar -x -C "$2"', ROOT, commit, sources)
+    run(ROOT / "eng/extract-release.sh", commit, sources)
     return sources
 
 

@@ -22,7 +22,7 @@ from harness.comparing import report_ratio, take_turns
 from harness.network import call, now, until
 from harness.postgres import Postgres
 
-BUILT_PLAYWRIGHT = ROOT / "test/Divvy.WebConsole.Tests/bin/Release/net10.0/.playwright/package"
+BUILT_PLAYWRIGHT = ROOT / "test/Divvy.WebConsole.Tests/bin/Release/net11.0/.playwright/package"
 
 
 def browse(node, scenario):

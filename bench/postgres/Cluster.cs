@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using Divvy.Client.Calls;
 using Divvy.Client.Routing;
 using Divvy.Core.Keys;

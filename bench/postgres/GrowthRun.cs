@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Net.Http.Json;
 using Divvy.Coordination.Admin;
 using Divvy.TestKit;
 using Divvy.TestKit.Databases;

@@ -11,7 +11,7 @@ from harness.builds import DIVVY, ROOT, require, run
 from harness.cluster import Cluster
 from harness.network import call, opener, until
 
-SAMPLE = ROOT / "samples/StreamTotals/bin/Release/net10.0"
+SAMPLE = ROOT / "samples/StreamTotals/bin/Release/net11.0"
 KEYS = 200
 os.environ.update(AWS_ACCESS_KEY_ID="emulator", AWS_SECRET_ACCESS_KEY="emulator")
 

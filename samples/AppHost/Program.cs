@@ -3,7 +3,7 @@ using Divvy.Hosting.Aspire;
 
 var builder = DistributedApplication.CreateBuilder(args);
 
-builder.AddProject<Projects.Entities>("bank", launchProfileName: null)
+builder.AddDotnetProject("bank", "../Entities", options => options.ExcludeLaunchProfile = true)
     .WithHttpEndpoint(int.Parse(builder.Configuration["BankPort"] ?? "5002"))
     .WithReplicas(3)
     .WithEnvironment("Divvy__Store__ConnectionString", builder.AddConnectionString("postgres"));
@@ -12,7 +12,7 @@ var shards = builder.AddDivvy("shards")
     .WithNamespace("game", sessionTtl: TimeSpan.FromSeconds(30))
     .WithProgram((string)AppContext.GetData("DivvyProgram")!);     // leave this out in your own app host
 
-builder.AddProject<Projects.GameSessions>("game")
+builder.AddDotnetProject("game", "../GameSessions")
     .WithHttpEndpoint(int.Parse(builder.Configuration["GamePort"] ?? "5001"))
     .WithReplicas(2)
     .WithReference(shards)

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using Divvy.Programs.Recording;
 
 namespace Divvy.Programs.Node;

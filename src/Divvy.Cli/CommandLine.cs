@@ -27,7 +27,7 @@ internal static class CommandLine
     {
         var line = new Translation(arguments, console.Variable);
         foreach (var remark in line.Notes.Concat(line.Errors))
-            await console.Error.WriteLineAsync($"divvy: {remark}");
+            await console.Error.WriteLineAsync($"divvy: {remark}", CancellationToken.None);
         if (line.Errors.Count > 0)
             return (int)ExitCode.Usage;
         ParseResult parsed;
@@ -40,7 +40,8 @@ internal static class CommandLine
         catch (InvalidOperationException failure)
         {
             // A validator asked for the value of an option, and what was given is none.
-            await console.Error.WriteLineAsync($"divvy: {line.AsTyped(ParseErrors.Plain(failure.Message))}");
+            await console.Error.WriteLineAsync(
+                $"divvy: {line.AsTyped(ParseErrors.Plain(failure.Message))}", CancellationToken.None);
             return (int)ExitCode.Usage;
         }
         if (parsed.Errors.Count > 0 && parsed.Action is not HelpAction)
@@ -59,22 +60,23 @@ internal static class CommandLine
         catch (Exception failure) when (failure is CommandException or ShardServerException)
         {
             var outcome = failure as CommandException ?? ServerFailures.ToCommand((ShardServerException)failure);
-            await console.Error.WriteLineAsync($"divvy: {line.AsTyped(outcome.Message)}");
+            await console.Error.WriteLineAsync($"divvy: {line.AsTyped(outcome.Message)}", CancellationToken.None);
             return (int)outcome.Code;
         }
         catch (Store.Disk.DiskException failure)
         {
-            await console.Error.WriteLineAsync($"divvy: {failure.Message}");
+            await console.Error.WriteLineAsync($"divvy: {failure.Message}", CancellationToken.None);
             return (int)ExitCode.Failed;
         }
         catch (OperationCanceledException)
         {
-            await console.Error.WriteLineAsync("divvy: stopped before completion");
+            await console.Error.WriteLineAsync("divvy: stopped before completion", CancellationToken.None);
             return (int)ExitCode.Failed;
         }
         catch (Exception failure)
         {
-            await console.Error.WriteLineAsync($"divvy: unexpected error, please report it: {failure}");
+            await console.Error.WriteLineAsync(
+                $"divvy: unexpected error, please report it: {failure}", CancellationToken.None);
             return (int)ExitCode.Failed;
         }
     }

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using Aspire.Hosting;
 
 namespace Divvy.Hosting.Aspire;

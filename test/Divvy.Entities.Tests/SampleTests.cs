@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using Divvy.Entities.Tests.Fixtures;
 
 namespace Divvy.Entities.Tests;

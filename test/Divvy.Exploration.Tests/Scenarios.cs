@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using Divvy.Exploration.Theater;
 using Divvy.Testing;
 using Microsoft.Extensions.DependencyInjection;

@@ -17,7 +17,7 @@ internal static class Programs
     private static string OutputOf(string project)
     {
         var configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
-        return Path.Combine(Checkout.Root, project, "bin", configuration, "net10.0");
+        return Path.Combine(Checkout.Root, project, "bin", configuration, "net11.0");
     }
 
     private static ChildProcess Start(string directory, string name, TempDirectory home, string[] arguments)

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using System.Net.Http.Json;
 using Divvy.Core.Keys;
 using Divvy.Gateway.Tests.Cluster;
 using Divvy.TestKit;

@@ -7,11 +7,11 @@ public sealed class DesignTimeTests(PackageFeed feed)
 {
     private const string Project = """
         <Project Sdk="Microsoft.NET.Sdk.Web">
-          <PropertyGroup><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings></PropertyGroup>
+          <PropertyGroup><TargetFramework>net11.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings></PropertyGroup>
           <ItemGroup>
             <PackageReference Include="Divvy.Sdk;Divvy.PostgreSql;Divvy.Kinesis;Divvy.Gateway" Version="*-*" />
-            <PackageReference Include="Microsoft.AspNetCore.OpenApi;Microsoft.Extensions.ApiDescription.Server" Version="10.0.*" />
-            <PackageReference Include="Microsoft.EntityFrameworkCore.Design;Microsoft.EntityFrameworkCore.Sqlite" Version="10.0.*" />
+            <PackageReference Include="Microsoft.AspNetCore.OpenApi;Microsoft.Extensions.ApiDescription.Server" Version="11.0.*" />
+            <PackageReference Include="Microsoft.EntityFrameworkCore.Design;Microsoft.EntityFrameworkCore.Sqlite" Version="11.0.*" />
           </ItemGroup>
         </Project>
         """;
@@ -58,7 +58,7 @@ public sealed class DesignTimeTests(PackageFeed feed)
         var directory = Directory.CreateDirectory(feed.Place("Designed")).FullName;
         await File.WriteAllTextAsync(Path.Combine(directory, "app.csproj"), Project);
         await File.WriteAllTextAsync(Path.Combine(directory, "Program.cs"), Program);
-        await feed.RunAsync("dotnet", "tool", "install", "dotnet-ef", "--version", "10.0.*", "--tool-path", feed.Place("ef"));
+        await feed.RunAsync("dotnet", "tool", "install", "dotnet-ef", "--version", "11.0.*", "--tool-path", feed.Place("ef"));
 
         await feed.RunAsync("dotnet", "build", directory);
         await feed.RunAsync(feed.Place("ef/dotnet-ef"), "migrations", "add", "First", "--no-build", "--project", directory);

@@ -73,7 +73,7 @@ public sealed class InstallTests(PackageFeed feed, EmulatorFixture emulators) : 
     [EmulatorFact]
     public async Task StreamsTemplate_Run_ReadsRecords()
     {
-        var divvy = PackageFeed.Repository("src/Divvy.Cli/bin/Release/net10.0/divvy");
+        var divvy = PackageFeed.Repository("src/Divvy.Cli/bin/Release/net11.0/divvy");
         string[] stream = ["--stream", "orders", "--endpoint", $"{emulators.Kinesis}"];
         await feed.RunAsync(divvy, ["stream", "create", "--shards", "1", .. stream]);
         await feed.RunAsync(divvy, ["stream", "produce", "--count", "3", .. stream]);

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Xml.Linq;
 using Divvy.TestKit;
 
 namespace Divvy.Packages.Tests;
@@ -22,10 +23,10 @@ internal sealed class Stage : IAsyncDisposable
 
     public string Tails => string.Join('\n', processes.Select(process => process.Tail()));
 
-    public static string DivvyOf(string checkout) => $"{checkout}/src/Divvy.Cli/bin/Release/net10.0/divvy";
+    public static string DivvyOf(string checkout) => $"{OutputOf(checkout, "src/Divvy.Cli")}/divvy";
 
     public static string Sample(string name, string? checkout = null) =>
-        $"{checkout ?? PackageFeed.Repository(".")}/samples/{name}/bin/Release/net10.0/{name}";
+        $"{OutputOf(checkout ?? PackageFeed.Repository("."), $"samples/{name}")}/{name}";
 
     public static string FreeAddress() => $"127.0.0.1:{FreePort.Probe()}";
 
@@ -86,5 +87,12 @@ internal sealed class Stage : IAsyncDisposable
             await process.DisposeAsync();
         Http.Dispose();
         Folder.Dispose();
+    }
+
+    /// <summary>A release has its own target framework.</summary>
+    private static string OutputOf(string checkout, string project)
+    {
+        var framework = XDocument.Load($"{checkout}/Directory.Build.props").Descendants("TargetFramework").Single().Value;
+        return $"{checkout}/{project}/bin/Release/{framework}";
     }
 }

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Net;
-using System.Net.Http.Json;
 using Divvy.Entities;
 using Divvy.Testing;
 using Microsoft.Extensions.DependencyInjection;

@@ -29,12 +29,11 @@ public sealed class LostInitializerTests
     }
 
     [Fact]
-    public void InitProperty_ThatAGeneratedContractOverwrites_IsRejected_UntilItHasASetter()
+    public void Property_OfAGeneratedContract_KeepsItsInitializer()
     {
         var stored = cluster.Deploy<Sized>(Generated).Write(new(3));
 
-        cluster.Reject<SizedWithInit>(Generated).Remedy.ShouldContain("use set");
-
+        cluster.Deploy<SizedWithInit>(Generated).Read(stored).Limit.ShouldBe(5);
         cluster.Deploy<SizedWithSet>(Generated).Read(stored).Limit.ShouldBe(5);
     }
 

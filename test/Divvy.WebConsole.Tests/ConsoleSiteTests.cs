@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using Divvy.Client.Etcd;
 using Divvy.Coordination.Admin;
 using Divvy.Coordination.Safety;

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Net.Http.Json;
 using Divvy.TestKit;
 using Divvy.TestKit.Databases;
 

@@ -19,7 +19,7 @@ internal static class SeedsCommand
             var text = parsed.GetValue(range)!;
             if (SeedList.Parse(text, out var error) is not { } seeds)
             {
-                await Console.Error.WriteLineAsync($"divvy-sim: {error}").ConfigureAwait(false);
+                await Console.Error.WriteLineAsync($"divvy-sim: {error}", CancellationToken.None).ConfigureAwait(false);
                 return SimulatorCommand.BadArguments;
             }
 

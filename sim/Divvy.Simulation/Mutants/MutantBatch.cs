@@ -34,7 +34,8 @@ internal sealed class MutantBatch(SimulatorBuild build, MutantHunt? hunt, string
         }
         catch (FormatException wrong)
         {
-            await Console.Error.WriteLineAsync($"divvy-sim: {wrong.Message}").ConfigureAwait(false);
+            await Console.Error.WriteLineAsync($"divvy-sim: {wrong.Message}", CancellationToken.None)
+                .ConfigureAwait(false);
             return SimulatorCommand.BadArguments;
         }
     }

@@ -14,7 +14,7 @@ internal sealed class SimulatorBuild(string dotnet)
     /// <summary>Where a build of all puts the program.</summary>
     public static string Output(string place) => OutputOf(place, Simulator);
 
-    public static string OutputOf(string place, string project) => Path.Combine(place, project, "bin", "Release", "net10.0");
+    public static string OutputOf(string place, string project) => Path.Combine(place, project, "bin", "Release", "net11.0");
 
     /// <summary>Names the commit of a checkout, with "-dirty" if it has changes.</summary>
     public static async Task<string> DescribeCommitAsync(string root, CancellationToken cancellationToken)

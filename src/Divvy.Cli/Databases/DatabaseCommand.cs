@@ -129,7 +129,7 @@ internal sealed class DatabaseCommand(CommandConsole console)
             await admin.AddLeasesAsync();
         while (await admin.TryAddKeysAsync(cancel) is { } reason)
         {
-            await console.Error.WriteLineAsync($"Retrying the migration, because {reason}.");
+            await console.Error.WriteLineAsync($"Retrying the migration, because {reason}.", CancellationToken.None);
             await Task.Delay(retryEvery, cancel);
         }
 

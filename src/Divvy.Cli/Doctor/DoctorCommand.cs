@@ -51,7 +51,7 @@ internal static class DoctorCommand
             var support = new SupportBundle(call.Client, TimeProvider.System);
             await PrivateFile.CreateAsync(bundle, file => support.WriteAsync(file, whole, cancel));
             foreach (var line in support.Omissions.Append($"Wrote {bundle}."))
-                await call.Console.Error.WriteLineAsync(SafeText.Visible(line));
+                await call.Console.Error.WriteLineAsync(SafeText.Visible(line), CancellationToken.None);
         }
         var problems = report.Results.Count(result => result.Status == CheckResult.Problem);
         var incomplete = report.Results.Where(result => result.Status == CheckResult.Skipped)

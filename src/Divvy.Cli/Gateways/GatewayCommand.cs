@@ -107,7 +107,8 @@ internal sealed partial class GatewayCommand
                 ExitCode.Conflict, $"{failure.Message.TrimEnd('.')} (see --listen, --http)", failure);
         }
         await console.Output.WriteLineAsync(
-            $"gateway of {name} at {callers.Urls.First()}, its view at {operators.Urls.First()}/api/v1/gateway");
+            $"gateway of {name} at {callers.Urls.First()}, its view at {operators.Urls.First()}/api/v1/gateway",
+            CancellationToken.None);
         await stop.WaitAsync();
         await callers.StopAsync(CancellationToken.None);
         await operators.StopAsync(CancellationToken.None);

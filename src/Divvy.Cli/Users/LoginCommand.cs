@@ -41,7 +41,8 @@ internal static class LoginCommand
                 CertificatePath = Full(given.CertificatePath),
                 KeyPath = Full(given.KeyPath),
             });
-            await console.Output.WriteLineAsync($"Logged in as {Describe(caller)}; kept in {logins.Path}");
+            await console.Output.WriteLineAsync(
+                $"Logged in as {Describe(caller)}; kept in {logins.Path}", CancellationToken.None);
         });
         return command;
     }

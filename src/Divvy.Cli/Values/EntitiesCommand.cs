@@ -51,12 +51,15 @@ internal static class EntitiesCommand
                 var view = await ReadEntityAsync(
                     call, call.Parsed.GetRequiredValue(type), call.Parsed.GetRequiredValue(key), cancel);
                 if (call.Format != OutputFormat.Json)
-                    await call.Console.Output.WriteLineAsync($"State: {view.State ?? "none"}");
+                    await call.Console.Output.WriteLineAsync($"State: {view.State ?? "none"}", CancellationToken.None);
                 call.Show(view, all => TableOf(all.Items), "No timers or messages.");
                 call.Note(view.Collections.Select(one => $"Collection {one.Name}: {one.Count} items"));
                 call.Note(view.Events.Take(ShownEvents).Select(one => $"Event {one.Sequence}: {one.Value}"));
                 if (view.Omitted > 0)
-                    await call.Console.Error.WriteLineAsync($"{view.Omitted} more values are not shown.");
+                {
+                    await call.Console.Error.WriteLineAsync(
+                        $"{view.Omitted} more values are not shown.", CancellationToken.None);
+                }
             });
     }
 

@@ -77,7 +77,8 @@ internal sealed class RewriteCommand(
         }
         catch (Exception) when (cursor is not null)
         {
-            await call.Console.Error.WriteLineAsync($"To continue, repeat the command with --from {cursor}");
+            await call.Console.Error.WriteLineAsync(
+                $"To continue, repeat the command with --from {cursor}", CancellationToken.None);
             throw;
         }
 

@@ -109,7 +109,8 @@ internal static class ShapesCommand
         }
         catch (CommandException failure)
         {
-            await call.Console.Error.WriteLineAsync($"Warning: the values were not counted: {failure.Message}");
+            await call.Console.Error.WriteLineAsync(
+                $"Warning: the values were not counted: {failure.Message}", CancellationToken.None);
             return null;
         }
     }

@@ -49,7 +49,10 @@ internal sealed class TransferRun(CommandConsole console, string verb, TimeSpan 
             {
                 EndLine();
                 if (failure.Message != reported)
-                    await console.Error.WriteLineAsync($"Retrying: {reported = failure.Message}");
+                {
+                    await console.Error.WriteLineAsync(
+                        $"Retrying: {reported = failure.Message}", CancellationToken.None);
+                }
             }
             await Task.Delay(delay, time, cancel);
             delay = 2 * delay < LongestDelay ? 2 * delay : LongestDelay;

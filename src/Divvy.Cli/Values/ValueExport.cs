@@ -36,7 +36,7 @@ internal sealed class ValueExport(AdminCall call, TransferRun run, bool isConsis
             {
                 throw new CommandException(ExitCode.Failed, $"cannot write the export: {failure.Message}", failure);
             }
-            await call.Console.Error.WriteLineAsync($"{run.Summarize()}.");
+            await call.Console.Error.WriteLineAsync($"{run.Summarize()}.", CancellationToken.None);
             return;
         }
         await PrivateFile.CreateAsync(path, async file =>
@@ -61,7 +61,8 @@ internal sealed class ValueExport(AdminCall call, TransferRun run, bool isConsis
         if (before.IsStranded)
         {
             await call.Console.Error.WriteLineAsync(
-                $"{call.Namespace} uses a database. These are the values that were left in the servers' store.");
+                $"{call.Namespace} uses a database. These are the values that were left in the servers' store.",
+                CancellationToken.None);
         }
         else if (pause is null && await FindDoubtAsync(before, cancel) is { } doubt)
         {
@@ -72,7 +73,8 @@ internal sealed class ValueExport(AdminCall call, TransferRun run, bool isConsis
             }
 
             await call.Console.Error.WriteLineAsync(
-                $"Warning: {doubt}, so it might not show one moment. Use --consistent for an exact copy.");
+                $"Warning: {doubt}, so it might not show one moment. Use --consistent for an exact copy.",
+                CancellationToken.None);
         }
 
         // Last of all, so that the output of an export that has failed cannot be imported.

@@ -56,7 +56,8 @@ internal sealed class ValueImport(AdminCall call, TransferRun run)
         {
             await call.Console.Error.WriteLineAsync(
                 "Warning: the file does not say whether it is complete, like the exports of version 0.3.0 and earlier."
-                    + $" Check that its source had {TransferRun.Values(file.Count)}.{AdviceFor(file, options)}");
+                    + $" Check that its source had {TransferRun.Values(file.Count)}.{AdviceFor(file, options)}",
+                CancellationToken.None);
         }
     }
 

@@ -37,7 +37,10 @@ internal static class ValuesCommand
             while (next is not null && values.Count < most);
             Show(call, values.Take(most), $"{(only is null ? call.Namespace : $"'{only}'")} has no values.");
             if (next is not null || values.Count > most)
-                await call.Console.Error.WriteLineAsync("There may be more: raise --limit, or export them.");
+            {
+                await call.Console.Error.WriteLineAsync(
+                    "There may be more: raise --limit, or export them.", CancellationToken.None);
+            }
         });
     }
 
@@ -56,9 +59,10 @@ internal static class ValuesCommand
                 return;
             }
             await call.Console.Output.WriteLineAsync(
-                call.Format == OutputFormat.Json ? JsonOf(call, value) : ValueText.Show(value.Bytes));
+                call.Format == OutputFormat.Json ? JsonOf(call, value) : ValueText.Show(value.Bytes),
+                CancellationToken.None);
             if (call.Format != OutputFormat.Json && ValueText.Expiry(value.ExpiresMs) is { } expiry)
-                await call.Console.Error.WriteLineAsync($"It expires at {expiry}.");
+                await call.Console.Error.WriteLineAsync($"It expires at {expiry}.", CancellationToken.None);
         });
     }
 

@@ -66,7 +66,10 @@ internal static class WorkCommands
             var status = await api.GetStatusAsync(cancel);
             var groups = status.Work.Where(work => filter.Matches(work.Group)).ToList();
             if (status.WhyIncomplete is { } reason)
-                await call.Console.Error.WriteLineAsync(SafeText.Visible($"The counts are incomplete: {reason}."));
+            {
+                await call.Console.Error.WriteLineAsync(
+                    SafeText.Visible($"The counts are incomplete: {reason}."), CancellationToken.None);
+            }
             if (!call.Parsed.GetValue(yes))
             {
                 call.Show(groups, StatusCommands.TableOf, "Nothing that matches is parked.");

@@ -61,6 +61,7 @@ public static class ShardCallServiceCollectionExtensions
 
     /// <summary>Registers a call handler in the specified namespace. Pass null if only one is hosted.</summary>
     [DynamicDependency(DynamicallyAccessedMemberTypes.PublicConstructors, typeof(CallMethod<,>))]
+    [UnconditionalSuppressMessage("Trimming", "IL2072", Justification = "CallMethod calls the interface's one method.")]
     public static IServiceCollection AddShardCallHandler<[DynamicallyAccessedMembers(HandlerMembers)] THandler>(
         this IServiceCollection services, string? space)
         where THandler : class

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using Divvy.Client.Metering;
 using Divvy.Client.Overload;
 using Divvy.Client.Routing;

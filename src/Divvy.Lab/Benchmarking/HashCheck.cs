@@ -24,7 +24,10 @@ internal static class HashCheck
         }
 
         foreach (var (endpoint, hash) in hashes)
-            await console.Error.WriteLineAsync($"hash of {endpoint} at revision {revision}: {hash}");
+        {
+            await console.Error.WriteLineAsync(
+                $"hash of {endpoint} at revision {revision}: {hash}", CancellationToken.None);
+        }
         if (hashes.Select(entry => entry.Hash).Distinct().Skip(1).Any())
             throw new CommandException(ExitCode.Failed, $"the endpoints hold different data at revision {revision}");
     }

@@ -41,7 +41,8 @@ internal static class BridgeCommand
                 : await ControlPort.StartAsync(address, app => app.MapBridge(bridge), stop.Token);
             await console.Output.WriteLineAsync(
                 $"{ReadyPhrase}: {bridge.Address} to {settings.Forward.Host}:{settings.Forward.Port},"
-                + $" seed {settings.Seed}{(http is null ? "" : $", control {http.Urls.First()}")}");
+                + $" seed {settings.Seed}{(http is null ? "" : $", control {http.Urls.First()}")}",
+                CancellationToken.None);
             await await Task.WhenAny(stop.WaitAsync(), bridge.Accepting);
             return (int)ExitCode.Ok;
         });

@@ -38,7 +38,7 @@ internal sealed class EtcdLabRun(RunSettings settings, TextWriter progress, Acti
                 leftOut.Add($"{scenario.Name}: the lab was stopped");
                 continue;
             }
-            await progress.WriteLineAsync($"running {scenario.Name}: {scenario.Title}");
+            await progress.WriteLineAsync($"running {scenario.Name}: {scenario.Title}", CancellationToken.None);
             try
             {
                 await StageAsync(runner, scenario, isNamed: named.Count > 0, cancellationToken);

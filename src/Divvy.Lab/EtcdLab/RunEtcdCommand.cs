@@ -35,7 +35,7 @@ internal static class RunEtcdCommand
                 console.WriteJson(result);
             LabPrinter.PrintSum(text, result.Scenarios, folder);
             foreach (var part in result.LeftOut)
-                await text.WriteLineAsync($"left out: {part}");
+                await text.WriteLineAsync($"left out: {part}", CancellationToken.None);
             return (int)result.Verdict.ToExitCode();
         });
         return command;

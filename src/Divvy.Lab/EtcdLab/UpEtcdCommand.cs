@@ -66,7 +66,8 @@ internal static class UpEtcdCommand
             Prometheus  {prometheus}
             logs        {folder.Path}
             {ReadyPhrase}. Load it: {OwnBinary.CommandName} bench put --endpoints {List(target.Access.Endpoints)}
-            """);
+            """,
+            CancellationToken.None);
         await Task.WhenAny(processes.Children.Select(child => child.Exited)).WaitAsync(stop);
         throw Readiness.Ended(processes.Children.First(child => child.Exited.IsCompleted));
     }

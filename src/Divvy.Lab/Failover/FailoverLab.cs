@@ -71,7 +71,7 @@ internal sealed class FailoverLab(LabSettings settings, TextWriter progress, Act
         });
         foreach (var scenario in scenarios)
         {
-            await progress.WriteLineAsync($"running {scenario.Name}: {scenario.Title}");
+            await progress.WriteLineAsync($"running {scenario.Name}: {scenario.Title}", CancellationToken.None);
             failed = await runner.RunAsync(
                 scenario, failed, report => scenario.RunAsync(stage, report, cancellationToken));
         }
@@ -103,7 +103,7 @@ internal sealed class FailoverLab(LabSettings settings, TextWriter progress, Act
             requestsPerSecond = rate;
         }
         stage.Baseline = await Baseline.MeasureAsync(() => LabLoad.MeasureAsync(stage, rate, cancellationToken));
-        await progress.WriteLineAsync(stage.Baseline.ToString());
+        await progress.WriteLineAsync(stage.Baseline.ToString(), CancellationToken.None);
     }
 
     private async Task StartServersAsync(

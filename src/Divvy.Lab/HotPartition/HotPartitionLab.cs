@@ -30,7 +30,7 @@ internal sealed class HotPartitionLab(
     public async Task<HotReport> RunAsync(CancellationToken cancellationToken)
     {
         await using var collector = await TraceCollector.StartAsync(cancellationToken);
-        await progress.WriteLineAsync("starting the lab");
+        await progress.WriteLineAsync("starting the lab", CancellationToken.None);
         await using var etcd = new LabEtcd(settings.Etcd, settings.Folder, progress);
         await etcd.StartAsync(cancellationToken);
         await using var stack = await HotStack.StartAsync(
@@ -42,10 +42,11 @@ internal sealed class HotPartitionLab(
         {
             if (scenario is DashboardQueries && !stack.HasPrometheus)
             {
-                await progress.WriteLineAsync("skipping dashboard: Prometheus is not on the PATH (Debian: prometheus)");
+                await progress.WriteLineAsync(
+                    "skipping dashboard: Prometheus is not on the PATH (Debian: prometheus)", CancellationToken.None);
                 continue;
             }
-            await progress.WriteLineAsync($"running {scenario.Name}: {scenario.Title}");
+            await progress.WriteLineAsync($"running {scenario.Name}: {scenario.Title}", CancellationToken.None);
             // They do not build on each other: what one could not do keeps no other from its work.
             await runner.RunAsync(scenario, null, result => scenario.RunAsync(stage, result, cancellationToken));
         }

@@ -37,7 +37,7 @@ internal static class UpHotPartitionCommand
             {
                 await using var stack = await HotStack.StartAsync(settings, stop.Token);
                 foreach (var line in Hints(settings, stack))
-                    await console.Output.WriteLineAsync(line);
+                    await console.Output.WriteLineAsync(line, CancellationToken.None);
                 var stopped = stop.WaitAsync();
                 var failed = stack.Failed;
                 if (await Task.WhenAny(stopped, failed) == failed)

@@ -122,7 +122,7 @@ internal static class LoadCommand
         };
         var running = runner.RunAsync(stop);
         if (settings.IsSupervised)
-            await console.Error.WriteLineAsync(ReadyPhrases.Load);
+            await console.Error.WriteLineAsync(ReadyPhrases.Load, CancellationToken.None);
         if (console.IsInteractive && format == OutputFormat.Table)
             await OpenLoop.ShowAsync(() => recorder.Progress, runner.Total, running);
         return recorder.Report(await running);

@@ -114,7 +114,7 @@ internal sealed class KclLab(
     private async Task RunAsync(
         Scenario<KclStage> scenario, KclStage stage, ScenarioReport report, CancellationToken cancellationToken)
     {
-        await progress.WriteLineAsync($"running {scenario.Name}: {scenario.Title}");
+        await progress.WriteLineAsync($"running {scenario.Name}: {scenario.Title}", CancellationToken.None);
         var looks = stage.Looks.Count;
         await scenario.RunAsync(stage, report, cancellationToken);
         if (scenario is SplitUnderLoad or ScaleUpWorkers or LeaveInOrder)

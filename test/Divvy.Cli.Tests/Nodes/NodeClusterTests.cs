@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using System.Text.Json;
 using Divvy.Cli.Nodes;
 using Divvy.Commands.Output;

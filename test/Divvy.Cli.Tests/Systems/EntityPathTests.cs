@@ -72,7 +72,7 @@ public sealed class EntityPathTests : IAsyncLifetime
     private async Task StartNodesAsync(string[] engine)
     {
         var configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
-        var directory = Path.Combine(Checkout.Root, $"samples/Entities/bin/{configuration}/net10.0");
+        var directory = Path.Combine(Checkout.Root, $"samples/Entities/bin/{configuration}/net11.0");
         foreach (var (node, address) in addresses.Index())
         {
             string[] ofFirst = node == 0 ? [$"--Divvy:Node:Admin={admin}"] : [];

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using Divvy.Client.Http;
 using Divvy.Client.Tests.Routing;
 using Divvy.Client.Tests.Servers;

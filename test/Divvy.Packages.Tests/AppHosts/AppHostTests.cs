@@ -16,8 +16,13 @@ public sealed class AppHostTests
         await using var stage = new Stage();
         var bank = FreePort.Probe();
         var (dashboard, port) = ($"http://{Stage.FreeAddress()}", FreePort.Probe());
+        // Aspire builds the samples at its start, which would replace libraries that other tests are running.
+        var noBuild = stage.Folder.File("NoBuild.targets");
+        await File.WriteAllTextAsync(noBuild, """<Project><Target Name="Build" /><Target Name="Restore" /></Project>""");
         var host = stage.Start(Stage.Sample("AppHost"), [$"--GamePort={port}", $"--BankPort={bank}"], new()
         {
+            ["CustomAfterMicrosoftCommonTargets"] = noBuild,
+            ["Aspire__Dotnet__RestoreProjectsIndividually"] = "true",
             ["ConnectionStrings__postgres"] = postgres.Connection,
             ["ASPNETCORE_URLS"] = dashboard,
             ["ASPIRE_DASHBOARD_OTLP_ENDPOINT_URL"] = $"http://{Stage.FreeAddress()}",

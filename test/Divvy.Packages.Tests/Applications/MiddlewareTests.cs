@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using Divvy.Packages.Tests.Programs;
 using Divvy.Packages.Tests.Upgrades;
 using Divvy.TestKit;

@@ -48,7 +48,7 @@ public sealed class NodeRehearsalTests(PackageFeed feed)
 
     private async Task<string> ProgramAsync()
     {
-        var program = feed.Place("Game/bin/Debug/net10.0/Game");
+        var program = feed.Place("Game/bin/Debug/net11.0/Game");
         if (!File.Exists(program))
         {
             await feed.RunAsync("dotnet", "new", "divvy-node", "-o", "Game");

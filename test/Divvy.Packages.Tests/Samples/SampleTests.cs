@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using Divvy.TestKit;
 using Divvy.TestKit.Databases;
 using Divvy.TestKit.Kinesis;

@@ -1,5 +1,3 @@
-using System.Net.Http.Json;
-
 namespace Divvy.Packages.Tests.Upgrades;
 
 /// <summary>Calls the club program. Each method takes a number that chooses the node, and throws unless it succeeds.</summary>

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using Divvy.Packages.Tests.Programs;
 using Divvy.TestKit;
 using Xunit.Abstractions;

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using Divvy.Client.Etcd;
 using Divvy.Client.Http;
 using Divvy.Client.Routing;
@@ -93,8 +92,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
     /// <summary>From the history, beside this checkout.</summary>
     internal static async Task<string> BuildReleasedAsync(string folder, string commit, params string[] projects)
     {
-        await ChildProcess.RunAsync("git", ["clone", "--quiet", "--shared", Fleet.Today, folder]);
-        await ChildProcess.RunAsync("git", ["-C", folder, "checkout", "--quiet", commit]);
+        await ChildProcess.RunAsync(PackageFeed.Repository("eng/extract-release.sh"), [commit, folder]);
         foreach (var project in projects)
         {
             await using var build = ChildProcess.Start(

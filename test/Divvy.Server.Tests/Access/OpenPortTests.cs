@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using Divvy.Access.Roles;
 using Divvy.Client.Etcd;
 using Divvy.Coordination;

@@ -140,7 +140,7 @@ internal sealed class SupervisedCluster : IAsyncDisposable
     private static string PathOf(string program)
     {
         var configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
-        var built = Path.Combine(Checkout.Root, "test", program, "bin", configuration, "net10.0");
+        var built = Path.Combine(Checkout.Root, "test", program, "bin", configuration, "net11.0");
         return Path.Combine(program is "divvy" ? AppContext.BaseDirectory : built, $"{program}.dll");
     }
 

@@ -61,7 +61,8 @@ internal static class LabGatewayCommand
             app.MapShardGatewayAdmin(gateway);
             app.MapPrometheusScrapingEndpoint();
             await app.StartAsync(stop.Token);
-            await console.Output.WriteLineAsync($"gateway at http://127.0.0.1:{parsed.GetValue(port)}");
+            await console.Output.WriteLineAsync(
+                $"gateway at http://127.0.0.1:{parsed.GetValue(port)}", CancellationToken.None);
             await stop.WaitAsync();
             await app.StopAsync(CancellationToken.None);
             return (int)ExitCode.Ok;

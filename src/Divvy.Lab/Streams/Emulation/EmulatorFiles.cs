@@ -37,7 +37,8 @@ internal static class EmulatorFiles
                 $"cannot write the emulators to {directory}: {failure.Message}; choose another with --directory",
                 failure);
         }
-        await progress.WriteLineAsync($"installing kinesalite and dynalite into {directory} (npm ci)");
+        await progress.WriteLineAsync(
+            $"installing kinesalite and dynalite into {directory} (npm ci)", CancellationToken.None);
         await using var install = ChildProcess.Start(
             "npm", npm, ["ci", "--prefix", directory, "--no-audit", "--no-fund", "--loglevel=error"]);
         var code = await install.Exited.WaitAsync(stop);

@@ -53,7 +53,7 @@ internal sealed class EmulatorProcess : IAsyncDisposable
         {
             throw new CommandException(
                 ExitCode.Usage,
-                $"the emulators need {(node is null ? "node" : "npm")}, which is not on the PATH: install Node.js 18 "
+                $"the emulators need {(node is null ? "node" : "npm")}, which is not on the PATH: install Node.js 26 "
                 + "or newer with npm");
         }
         await EmulatorFiles.InstallAsync(settings.Directory, npm, console.Error, stop);

@@ -41,6 +41,13 @@ internal static class OpaqueForms
         _ => Describe(serializer.GetType(), MembersOf(type)),
     };
 
+    /// <summary>The form of a union, or of a class whose derived type a classifier chooses.</summary>
+    public static string OfClassified(JsonTypeInfo root)
+    {
+        var facts = ClassifiedFacts.Of(root).Prepend(OptionsOf(root.Options));
+        return Describe(root.Type, facts);
+    }
+
     /// <summary>The form of a member that can be left out, which stands for its initial value.</summary>
     public static string OfOmitted(JsonPropertyInfo property, JsonTypeInfo owner)
     {
@@ -105,7 +112,7 @@ internal static class OpaqueForms
             var elements = type.HasElementType ? [type.GetElementType()!] : type.GenericTypeArguments;
             var contract = index == 0 ? null : FindContract(type, options);
             members.AddRange(contract is null ? [] : FactsOf(contract));
-            var derived = contract?.PolymorphismOptions?.DerivedTypes.Select(one => one.DerivedType) ?? [];
+            var derived = contract is null ? [] : ClassifiedFacts.CasesOf(contract);
             types.AddRange([.. inner.Concat(elements).Concat(derived).Except(types)]);
         }
 

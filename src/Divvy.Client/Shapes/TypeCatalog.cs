@@ -108,6 +108,8 @@ internal sealed class TypeCatalog
             return ScalarShapes.IsBuiltIn(contract.Converter) ? Nullably(Describe(value)) : Opaque(contract);
         if (TypeLayout.WrappedIn(contract) is { } optional)
             return new() { Kind = TypeKind.List, Element = Describe(optional) };
+        if (TypeLayout.IsClassified(contract))
+            return new() { WrittenBy = OpaqueForms.OfClassified(contract) };
         if (contract.Kind == JsonTypeInfoKind.Object)
             return CreateObject(contract);
         if ((contract.ElementType ?? ReadOnlyContracts.ElementTypeOf(contract)) is not { } element)
@@ -168,7 +170,7 @@ internal sealed class TypeCatalog
             Members = { members.OrderBy(member => member.Name, StringComparer.Ordinal) },
             Discriminator = contract.PolymorphismOptions?.TypeDiscriminatorPropertyName ?? "",
             Derived = { derived.OrderBy(one => one.Name, StringComparer.Ordinal) },
-            Removed = { KnownMembers.RemovedFrom(contract.Type, contract.Options.PropertyNamingPolicy) },
+            Removed = { KnownMembers.RemovedFrom(contract.Type, TypeLayout.NamingOf(contract)) },
             Ignored = { ignored.Order(StringComparer.Ordinal) },
             IsCaseSensitive = !contract.Options.PropertyNameCaseInsensitive,
             IsNeverNull = contract.Type.IsValueType,
@@ -216,7 +218,7 @@ internal sealed class TypeCatalog
         var converter = ConverterOf(property, value);
         var isKnown = converter is null || (value.IsEnum && ScalarShapes.WritesNames(converter));
         var form = isKnown ? "" : OpaqueForms.Of(value, converter!, property.Options);
-        return ExactMembers.DependsOnInitializer(property) ? form + OpaqueForms.OfOmitted(property, owner) : form;
+        return ExactMembers.DependsOnInitializer(property, owner) ? form + OpaqueForms.OfOmitted(property, owner) : form;
     }
 
     /// <summary>The serializer hides the converter of a nullable member inside one of its own.</summary>

@@ -24,7 +24,7 @@ internal static class ExactMembers
             return;
         if (IsPopulated(property, owner) && property.PropertyType.IsAssignableTo(typeof(IEnumerable)))
             property.ObjectCreationHandling = JsonObjectCreationHandling.Replace;
-        var condition = ConditionOf(property);
+        var condition = ConditionOf(property, owner);
         if (condition is JsonIgnoreCondition.WhenWriting || !MayBeOmitted(property))
             return;
         // Without an attribute, a condition is Divvy's own.
@@ -42,11 +42,12 @@ internal static class ExactMembers
 
     /// <summary>Whether a member is left out, or was by an earlier release, so that its initializer decides what is
     /// read.</summary>
-    public static bool DependsOnInitializer(JsonPropertyInfo property)
+    public static bool DependsOnInitializer(JsonPropertyInfo property, JsonTypeInfo owner)
     {
+        var declared = ConditionOf(property, owner);
         if (property.ShouldSerialize != always)
-            return MayBeOmitted(property) && (property.ShouldSerialize is null || ConditionOf(property) is not null);
-        var condition = ConditionOf(property) ?? property.Options.DefaultIgnoreCondition;
+            return MayBeOmitted(property) && (property.ShouldSerialize is null || declared is not null);
+        var condition = declared ?? property.Options.DefaultIgnoreCondition;
         var type = property.PropertyType;
         var takesNull = !type.IsValueType || Nullable.GetUnderlyingType(type) is not null;
         return condition is JsonIgnoreCondition.WhenWritingDefault
@@ -57,8 +58,15 @@ internal static class ExactMembers
         JsonObjectCreationHandling.Populate == (property.ObjectCreationHandling
             ?? owner.PreferredPropertyObjectCreationHandling ?? owner.Options.PreferredObjectCreationHandling);
 
-    private static JsonIgnoreCondition? ConditionOf(JsonPropertyInfo property) =>
-        (property.AttributeProvider as MemberInfo)?.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition;
+    /// <summary>The attribute of a type does not reach the private fields that Divvy adds.</summary>
+    private static JsonIgnoreCondition? ConditionOf(JsonPropertyInfo property, JsonTypeInfo owner)
+    {
+        var member = property.AttributeProvider as MemberInfo;
+        var ofType = member is FieldInfo { IsPublic: false } && !member.IsDefined(typeof(JsonIncludeAttribute))
+            ? null
+            : owner.Type.GetCustomAttribute<JsonIgnoreAttribute>(inherit: false);
+        return (member?.GetCustomAttribute<JsonIgnoreAttribute>() ?? ofType)?.Condition;
+    }
 
     /// <summary>Only leaving it out can store the default of an immutable array, or a null that its setter rejects.
     /// </summary>

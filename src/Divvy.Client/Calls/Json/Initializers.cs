@@ -33,7 +33,8 @@ internal static class Initializers
     public static object?[] DefaultsOf(ConstructorInfo constructor) =>
         [.. constructor.GetParameters().Select(one => one.HasDefaultValue ? one.DefaultValue : null)];
 
-    /// <summary>A generated contract sets every init-only property, also one that the JSON lacks.</summary>
+    /// <summary>A contract that was generated for .NET 10 or earlier, as in a library, sets every init-only property,
+    /// also one that the JSON lacks.</summary>
     /// <param name="info">The contract of a class or struct.</param>
     /// <param name="fields">The field of each member that has one.</param>
     public static void KeepOfInitOnly(JsonTypeInfo info, Dictionary<JsonPropertyInfo, FieldInfo> fields)

@@ -17,6 +17,8 @@ internal sealed record JsonShape(JsonTypeInfo Info, KnownMembers? Members, Type?
         if (type is null || json.ValueKind is not (JsonValueKind.Object or JsonValueKind.Array))
             return null;
         var declared = TypeLayout.Unwrap(type, options);
+        if (TypeLayout.IsClassified(declared))
+            return null;
         if (declared.Kind == JsonTypeInfoKind.Object)
         {
             if (json.ValueKind != JsonValueKind.Object)

@@ -26,7 +26,7 @@ internal sealed class KnownMembers
         properties = new(options.PropertyNameCaseInsensitive ? StringComparer.OrdinalIgnoreCase : null);
         foreach (var property in info.Properties)
             properties.TryAdd(property.Name, property);
-        removed.UnionWith(RemovedFrom(info.Type, options.PropertyNamingPolicy));
+        removed.UnionWith(RemovedFrom(info.Type, TypeLayout.NamingOf(info)));
         Data = [.. info.Properties.Where(one => one.Get is not null && ObjectContract.IsRead(one))];
         hasExtensionData = info.Properties.Any(property => property.IsExtensionData);
         var omitsDefaults = options.DefaultIgnoreCondition != JsonIgnoreCondition.Never;

@@ -246,7 +246,8 @@ internal sealed class ObjectContract(JsonTypeInfo info, JsonSerializerOptions pl
     private string NameOf(FieldInfo field)
     {
         var name = field.IsPublic ? field.Name : TypeLayout.NameOf(field);
-        name = info.Options.PropertyNamingPolicy?.ConvertName(name) ?? name;
+        var naming = field.GetCustomAttribute<JsonNamingPolicyAttribute>()?.NamingPolicy ?? TypeLayout.NamingOf(info);
+        name = naming?.ConvertName(name) ?? name;
         name = field.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name
             ?? (field.IsPublic ? name : HiddenPrefix + name);
         while (info.Properties.Any(other => other.Name.Equals(name, StringComparison.OrdinalIgnoreCase)))

@@ -68,6 +68,8 @@ internal static class RoundTripProof
             return null;
         if (Nullable.GetUnderlyingType(type) is { } value)
             return [value];
+        if (TypeLayout.IsClassified(info))
+            return null;
         if (type.IsEnum)
             return HasDistinctNames(info) ? [] : null;
         if (TypeLayout.IsScalar(type) || tokens.Contains(type))

@@ -53,6 +53,8 @@ internal static class SchemaCheck
         if (json.ValueKind is not (JsonValueKind.Object or JsonValueKind.Array))
             return null;
         var info = TypeLayout.Unwrap(type, options);
+        if (TypeLayout.IsClassified(info))
+            return null;
         if (info.Kind == JsonTypeInfoKind.Object)
             return FindInObject(json, DerivedOf(json, info), explains);
         if (info.Kind == JsonTypeInfoKind.None || TypeLayout.IsScalar(info.ElementType!))

@@ -92,7 +92,7 @@ internal sealed class StateResolver(JsonSerializerOptions plain) : IJsonTypeInfo
             return readOnly;
         if (info.Kind == JsonTypeInfoKind.Object)
             new ObjectContract(info, plain).Apply();
-        else if (info.Kind != JsonTypeInfoKind.None && !type.IsArray)
+        else if (info.Kind is JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary && !type.IsArray)
             CollectionContract.Apply(info);
         return info;
     }

@@ -45,6 +45,16 @@ internal static class TypeLayout
     public static JsonTypeInfo Unwrap(Type type, JsonSerializerOptions options) =>
         options.GetTypeInfo(type) is var info && WrappedIn(info) is { } inner ? Unwrap(inner, options) : info;
 
+    /// <summary>Whether reading chooses among several types by looking at the JSON, and not by a discriminator. Divvy
+    /// cannot repeat that choice, so it does not look into such values.</summary>
+    public static bool IsClassified(JsonTypeInfo info) =>
+        info.Kind == JsonTypeInfoKind.Union || info.TypeClassifier is not null;
+
+    /// <summary>The policy that names a type's members.</summary>
+    public static JsonNamingPolicy? NamingOf(JsonTypeInfo info) =>
+        info.Type.GetCustomAttribute<JsonNamingPolicyAttribute>(inherit: false)?.NamingPolicy
+        ?? info.Options.PropertyNamingPolicy;
+
     /// <summary>Whether a value is immutable, is compared by value and is one JSON token.</summary>
     public static bool IsScalar(Type type)
     {

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Divvy.Access.Text;
 using Divvy.Commands.Output;
 using Divvy.Store.Recovery;
 
@@ -88,11 +89,17 @@ internal static class SnapshotCommand
         members    {string.Join(", ", summary.Members)}
         revision   {summary.Revision} (compacted: {summary.CompactedRevision})
         keys       {summary.Keys} in {summary.Records} records
+        values     {summary.Values}{DescribeDatabase(summary.NamespacesInDatabase)}
         leases     {summary.Leases}
         users      {summary.Users} (authentication {(summary.AuthEnabled ? "on" : "off")})
         log        term {summary.RaftTerm}, index {summary.RaftIndex}
         size       {summary.Bytes} bytes, {(summary.IsVerified ? "whole and undamaged" : "not verified: no checksum")}
         """);
+
+    /// <summary>The backup script of the chart reads this text.</summary>
+    private static string DescribeDatabase(IReadOnlyList<string> spaces) => spaces.Count == 0
+        ? ""
+        : $" (those of {SafeText.Visible(string.Join(", ", spaces))} are in a database, and not in this file)";
 
     private sealed record Exported(string File, long Revision, long Keys);
 }

@@ -6,31 +6,24 @@ namespace Divvy.Store.Recovery;
 /// <summary>Ends the sessions in a state that has gone back in time, and marks it as restored (R21 of
 /// docs/design/handoff.md).</summary>
 /// <remarks>Members restore one backup at different times and must get the same state, so nothing here reads a clock.
-/// The first server that finds the mark raises the generations. This is the only code of the store that knows the
-/// servers' keys; a store without them is left as it is.</remarks>
+/// The first server that finds the mark raises the generations. Only this class and <see cref="StoredNamespace"/> know
+/// the servers' keys; a store without them is left as it is.</remarks>
 internal static class RestoreFence
 {
     private const string Root = "/shard-distributor/";
-    private const string Namespaces = Root + "namespaces/";
 
     public static void Apply(MvccStore store, long bumpRevision, IRestorePause? pause = null)
     {
-        var spaces = (
-            from record in store.Range(new RangeOperation(KeyRange.From(default))).Records
-            where record.Key.Span.IndexOf("/shard-distributor/namespaces/"u8) >= 0
-            let parts = Encoding.UTF8.GetString(record.Key.Span).Split(Namespaces, 2)
-            where !parts[1].Contains('/') && !parts[0].Contains("/values/", StringComparison.Ordinal)
-            select (Prefix: parts[0], Name: parts[1], Settings: record)).ToList();
-        foreach (var (prefix, name, settings) in spaces)
+        var spaces = StoredNamespace.FindAll(store);
+        foreach (var space in spaces)
         {
-            // '0' follows '/'.
-            var sessions = KeyRange.Interval(Bytes($"{prefix}/services/{name}/"), Bytes($"{prefix}/services/{name}0"));
-            foreach (var session in store.Range(new RangeOperation(sessions)).Records)
+            foreach (var session in store.Range(new RangeOperation(space.Sessions)).Records)
                 Run(new LeaseRevokeCommand(session.Lease));
             if (pause is null)
                 continue;
-            Run(new PutOperation(settings.Key, pause.Pause(name, settings.Value.Span, store.Revision)));
-            VisitValues(store, $"{prefix}/values/{name}", name, pause);
+            var settings = space.Settings;
+            Run(new PutOperation(settings.Key, pause.Pause(space.Name, settings.Value.Span, store.Revision)));
+            VisitValues(store, space, pause);
         }
 
         foreach (var prefix in spaces.Select(space => space.Prefix).Distinct())
@@ -46,11 +39,11 @@ internal static class RestoreFence
         void Run(MvccCommand command) => store.Apply(store.AppliedIndex + 1, command);
     }
 
-    private static void VisitValues(MvccStore store, string root, string space, IRestorePause pause)
+    private static void VisitValues(MvccStore store, StoredNamespace space, IRestorePause pause)
     {
-        var first = Bytes($"{root}/");
-        foreach (var value in store.Range(new RangeOperation(KeyRange.Interval(first, Bytes($"{root}0")))).Records)
-            pause.Visit(space, Encoding.UTF8.GetString(value.Key.Span[first.Length..]), value.Value);
+        var pathStart = space.ValuePrefixLength;
+        foreach (var value in store.Range(new RangeOperation(space.Values)).Records)
+            pause.Visit(space.Name, Encoding.UTF8.GetString(value.Key.Span[pathStart..]), value.Value);
     }
 
     private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);

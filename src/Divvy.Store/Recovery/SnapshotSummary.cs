@@ -30,4 +30,10 @@ public sealed record SnapshotSummary(
 {
     /// <summary>False for a file of etcd without a checksum, whose keys and values might be damaged.</summary>
     public bool IsVerified { get; init; } = true;
+
+    /// <summary>The values, with those of entities, of the namespaces that keep them in the store.</summary>
+    public long Values { get; init; }
+
+    /// <summary>The namespaces whose values are in a database, and so not in the snapshot.</summary>
+    public IReadOnlyList<string> NamespacesInDatabase { get; init; } = [];
 }

@@ -23,6 +23,7 @@ public static class StoreRecovery
         var options = new EmbeddedStoreOptions();
         var (head, state) = Backups.Load(path, options.WatchLimits, progress, skipsHashCheck);
         var data = state.Mvcc.Statistics();
+        var byUseOfDatabase = StoredNamespace.FindAll(state.Mvcc).ToLookup(space => space.IsInDatabase(state.Mvcc));
         return new SnapshotSummary(
             head.ClusterId,
             head.Snapshot.Last.Term.Value,
@@ -38,6 +39,8 @@ public static class StoreRecovery
             new FileInfo(path).Length)
         {
             IsVerified = Backups.CanVerify(path),
+            Values = byUseOfDatabase[false].Sum(space => space.CountValues(state.Mvcc)),
+            NamespacesInDatabase = [.. byUseOfDatabase[true].Select(space => space.Name)],
         };
     }
 

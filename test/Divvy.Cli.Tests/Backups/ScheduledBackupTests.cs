@@ -12,6 +12,8 @@ public sealed partial class ScheduledBackupTests
     private static readonly string Chart = Path.Combine(Checkout.Root, "deploy/helm/divvy");
     private static readonly string Units = Path.Combine(Checkout.Root, "deploy/systemd");
 
+    private const string SomeValues = @"values +[1-9]\d?\n";
+
     [InstalledFact("helm")]
     public async Task CronJob_ForTheStore_SkipsMembersThatAreDownOrCutOff()
     {
@@ -26,7 +28,7 @@ public sealed partial class ScheduledBackupTests
         site.Variables["BACKUP_ENDPOINTS"].ShouldBe("game-0.game-peers:2379 game-1.game-peers:2379 game-2.game-peers:2379 ");
         site.Variables["BACKUP_ENDPOINTS"] = $"127.0.0.1:{FreePort.Probe()} {cutOff} {site.Admin} ";
 
-        await site.RunAsync("sh backup.sh");
+        (await site.RunAsync("sh backup.sh")).ShouldMatch(SomeValues);
 
         (await site.RunAsync($"mv divvy-*.db backup.db; {Recipe.Under("Verifying a backup")[0]}")).ShouldMatch(BillingSite.DueTimer);
     }
@@ -41,9 +43,25 @@ public sealed partial class ScheduledBackupTests
         (await site.RunAsync("! sh backup.sh")).ShouldContain("no matching schemas");
         await site.StartWithDueTimerAsync();
 
-        await site.RunAsync("sh backup.sh");
+        (await site.RunAsync("sh backup.sh")).ShouldMatch(SomeValues);
 
         (await site.RunAsync($"mv divvy-*.dump backup.dump; {Recipe.Under("Verifying a backup")[1]}")).ShouldMatch(BillingSite.DueTimer);
+    }
+
+    [InstalledFact("helm", "initdb")]
+    public async Task CronJob_ForTheStoreOfNodesWithADatabase_Fails_AndDeletesNoOlderFile()
+    {
+        await using var postgres = new Postgres();
+        await postgres.InitializeAsync();
+        await using var site = new BillingSite(postgres);
+        await RenderAsync(site, "nodes.discovery=dns");
+        site.Variables["BACKUP_ENDPOINTS"] = site.Admin;
+        await site.StartWithDueTimerAsync();
+
+        var said = await site.RunAsync("touch divvy-20010101T000000Z.db; ! BACKUP_KEEP=1 sh backup.sh");
+
+        said.ShouldContain("Set BACKUP_ENGINE to postgresql");
+        (await site.RunAsync("ls divvy-*.db")).Split('\n').Length.ShouldBe(2);
     }
 
     [InstalledFact("helm", "initdb")]

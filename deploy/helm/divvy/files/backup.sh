@@ -22,7 +22,8 @@ save_store() {
     # A member that is cut off from the others has outdated data.
     case $status in *"no leader"*) echo "$status"; continue ;; esac
     if $divvy store snapshot save "$1" --endpoints "$endpoint"; then
-      $divvy store snapshot status "$1"
+      summary=$($divvy store snapshot status "$1")
+      echo "$summary"
       set +f
       return
     fi
@@ -33,10 +34,18 @@ save_store() {
 save_postgresql() {
   pg_dump --no-password --format custom --schema "\"${BACKUP_SCHEMA:-divvy}\"" --file "$1"
   pg_restore --file /dev/null "$1"
+  rows='/^\\\.$/ { inside = 0 } inside { count++ } /^COPY / { inside = 1 } END { print count + 0 }'
+  echo "values     $(pg_restore --data-only --table entries --file - "$1" | awk "$rows")"
+}
+
+check_store() {
+  case $summary in
+    *"values     0 (those of"*) fail "$PWD/$1 is saved, but the values are in a database. Set BACKUP_ENGINE to postgresql" ;;
+  esac
 }
 
 # Every restore begins with the settings of its own version, which an older server may not know.
-require_restorable() {
+check_postgresql() {
   settings=$(pg_restore --file - --use-list /dev/null "$1")
   printf 'BEGIN;\n%s\nROLLBACK;\n' "$settings" | psql --no-password -Xq -v ON_ERROR_STOP=1 >/dev/null ||
     fail "$PWD/$1 is saved, but this server could not restore it. Use the pg_dump of the server's own version"
@@ -58,7 +67,7 @@ name=divvy-$(date -u +%Y%m%dT%H%M%SZ).$suffix
 "save_$BACKUP_ENGINE" "$unfinished/$name"
 mv "$unfinished/$name" "$name"
 sync "$name" .
-[ "$BACKUP_ENGINE" = store ] || require_restorable "$name"
+"check_$BACKUP_ENGINE" "$name"
 
 # The new file stays even if the clock has gone back.
 printf '%s\n' divvy-????????T??????Z."$suffix" | grep -Fvx "$name" | sort -r | tail -n "+$BACKUP_KEEP" | xargs rm -f

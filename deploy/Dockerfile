@@ -8,11 +8,13 @@ FROM build AS build-server
 RUN dotnet publish /source/src/Divvy.Cli --use-current-runtime -p:PublishReadyToRun=true -p:WithoutLab=true -o /server
 
 FROM mcr.microsoft.com/dotnet/aspnet:11.0 AS base
+# As process 1, .NET can hang after a crash instead of ending the container.
+RUN apt-get update && apt-get install -y --no-install-recommends tini && rm -rf /var/lib/apt/lists/*
 WORKDIR /app
 ENV ASPNETCORE_HTTP_PORTS=
 EXPOSE 2379 2380 8080
 USER 1654
-ENTRYPOINT ["dotnet", "/app/divvy.dll"]
+ENTRYPOINT ["tini", "-s", "--", "dotnet", "/app/divvy.dll"]
 
 FROM base AS server
 COPY --from=build-server /server /app

@@ -6,6 +6,7 @@ var builder = DistributedApplication.CreateBuilder(args);
 builder.AddDotnetProject("bank", "../Entities", options => options.ExcludeLaunchProfile = true)
     .WithHttpEndpoint(int.Parse(builder.Configuration["BankPort"] ?? "5002"))
     .WithReplicas(3)
+    .WithEnvironment("Divvy__Node__Diskless", "true")              // without the database, do not start
     .WithEnvironment("Divvy__Store__ConnectionString", builder.AddConnectionString("postgres"));
 
 var shards = builder.AddDivvy("shards")

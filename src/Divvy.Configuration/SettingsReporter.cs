@@ -4,8 +4,8 @@ using Microsoft.Extensions.Logging;
 
 namespace Divvy.Configuration;
 
-/// <summary>Logs every key under <c>Divvy</c> that has no effect. It is a singleton that the first binding creates, so
-/// each key is logged once, and before validation can fail because of it.</summary>
+/// <summary>Logs every key under <c>Divvy</c> that has no effect or is empty. It is a singleton that the first binding
+/// creates, so each key is logged once, and before validation can fail because of it.</summary>
 internal sealed partial class SettingsReporter
 {
     private static readonly Dictionary<string, string> subsections = new(StringComparer.OrdinalIgnoreCase)
@@ -22,10 +22,15 @@ internal sealed partial class SettingsReporter
     public SettingsReporter(IServiceProvider services)
     {
         Configuration = services.GetService<IConfiguration>();
-        if (Configuration is null || services.GetService<ILoggerFactory>() is not { } loggers)
+        if (Configuration is null)
+            return;
+        var sections = services.GetServices<SettingsSection>().ToList();
+        Empty = [.. sections.SelectMany(section => EmptySettings.Find(Configuration, section.Path))];
+        if (services.GetService<ILoggerFactory>() is not { } loggers)
             return;
         var logger = loggers.CreateLogger("Divvy.Configuration").Escaped();
-        var sections = services.GetServices<SettingsSection>().ToList();
+        foreach (var path in Empty)
+            LogEmpty(logger, path);
         var ignored = sections
             .SelectMany(section => section.FindIgnored(
                 Configuration, section.Path == SettingsSection.Root ? [.. subsections.Keys] : []))
@@ -46,6 +51,9 @@ internal sealed partial class SettingsReporter
 
     public IConfiguration? Configuration { get; }
 
+    /// <summary>The paths of the <see cref="EmptySettings"/>.</summary>
+    public IReadOnlyList<string> Empty { get; } = [];
+
     /// <summary>Warns of options that other options leave without effect.</summary>
     public static void Warn(ILogger logger, IEnumerable<IgnoredSetting> ignored)
     {
@@ -55,4 +63,10 @@ internal sealed partial class SettingsReporter
 
     [LoggerMessage("{Setting} is ignored: {Reason}")]
     public static partial void LogIgnored(ILogger logger, LogLevel level, string setting, string reason);
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "{Setting} is present but empty, so this process may use another store, cluster or secret than it should. Check"
+            + " the secret or variable that fills it, or remove the setting.")]
+    private static partial void LogEmpty(ILogger logger, string setting);
 }

@@ -45,6 +45,9 @@ public sealed class IgnoredOptionTests : IDisposable
     [InlineData("Store:Schema=shop", "Store:Schema is ignored")]
     [InlineData("Store:ConnectionString=", "Store:ConnectionString is ignored: it is empty")]
     [InlineData("Store:ConnectionStringFile=", "Store:ConnectionStringFile is ignored: it is empty")]
+    [InlineData("Store:ClusterName=", "Divvy:Store:ClusterName is present but empty")]
+    [InlineData("Credentials:Token=", "Divvy:Credentials:Token is present but empty")]
+    [InlineData("Zone=", null)]
     public void Host_WithSettings_WarnsOfThoseWithoutEffect(string settings, string? warning)
     {
         var builder = CreateBuilder("Divvy", $"Servers=127.0.0.1:1 {settings}");
@@ -150,6 +153,9 @@ public sealed class IgnoredOptionTests : IDisposable
     [InlineData("Store:PeerSecretFile=file Store:PeerUrls=http://127.0.0.1:1", null)]
     [InlineData("Store:TokenTtl=1m", null)]
     [InlineData("Store:TokenTtl=1m Store:Tokens=jwt,sign-method=ES256,priv-key=KEY", "Store:TokenTtl")]
+    [InlineData("Etcd=", "Divvy:Server:Etcd is present but empty")]
+    [InlineData("Store:DataDirectory=", "Divvy:Server:Store:DataDirectory is present but empty")]
+    [InlineData("Store:Peers=", "Divvy:Server:Store:Peers is present but empty")]
     public void Server_WithSettings_WarnsOfThoseWithoutEffect(string settings, string? warning)
     {
         var options = ServerOptions(settings);

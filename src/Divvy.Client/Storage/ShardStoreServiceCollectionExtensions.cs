@@ -71,6 +71,9 @@ public static class ShardStoreServiceCollectionExtensions
         var logger = provider.GetService<ILogger<ShardStore>>()?.Escaped();
         var shards = new OpenShards(servers, options, clock, logger, engine);
         shards.Client.Interceptor = provider.GetService<ICommitInterceptor>();
+        var empty = provider.GetRequiredService<SettingsReporter>().Empty;
+        shards.Monitor.EmptySettings =
+            options.FindEmptyConnection() is { } connection ? [.. empty, $"Divvy:{connection}"] : empty;
         shards.Shapes.Declare(() => ValuePlaces.Of(provider, space));
         return shards;
     }

@@ -16,6 +16,8 @@ internal sealed class StoreMonitor(OpenShards shards)
     /// <summary>Called with each report; null: the instance hosts no entities.</summary>
     public Func<EntitiesReport>? TakeEntitiesReport { get; set; }
 
+    public IReadOnlyList<string> EmptySettings { get; set; } = [];
+
     /// <summary>Call it once a second. It does not wait for the engine.</summary>
     public StoreReport Take(string space)
     {
@@ -35,6 +37,7 @@ internal sealed class StoreMonitor(OpenShards shards)
             FullestShardPercent = open.Select(shard => shard.FillPercent).DefaultIfEmpty().Max(),
             Database = database,
             Entities = TakeEntitiesReport?.Invoke(),
+            EmptySettings = { EmptySettings },
         };
     }
 

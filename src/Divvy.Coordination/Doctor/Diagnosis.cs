@@ -46,6 +46,7 @@ internal static class Diagnosis
         ("entities", Entities, "No work of entities is parked, late or failing, and no namespace is paused."),
         ("shapes", Shapes, "No instance is rejected for a change of a stored type."),
         ("database", Database, "No instance reports a problem with a database."),
+        ("settings", Settings, "No instance reports an empty setting for a store, cluster or secret."),
     ];
 
     public static IEnumerable<string> Checks => all.Select(check => check.Name);
@@ -328,6 +329,9 @@ internal static class Diagnosis
         .. facts.States.SelectMany(StateChecks.Database),
         .. SkipStates(facts),
     ];
+
+    private static IEnumerable<CheckResult> Settings(DoctorFacts facts) =>
+        facts.States.SelectMany(StateChecks.Settings).Concat(SkipStates(facts));
 
     /// <summary>Without the store, a server does not know which instances are alive.</summary>
     private static IEnumerable<CheckResult> SkipStates(DoctorFacts facts) =>

@@ -41,6 +41,15 @@ internal static class StateChecks
             $"It serves no shard, because its build does not fit the stored data. {one.Changes}",
             ShapeAdvice.Of(space.Name, one.Changes));
 
+    public static IEnumerable<CheckResult> Settings(StateFacts facts) =>
+        from one in facts.EmptySettings
+        group one.Instance by one.Setting into instances
+        select new CheckResult(
+            CheckResult.Problem,
+            WhereOf(facts),
+            $"{instances.Key} is present but empty on {string.Join(", ", instances.Order(StringComparer.Ordinal))}.",
+            "Check the secret or variable that fills it, or remove the setting.");
+
     public static IEnumerable<CheckResult> Reachability(NamespaceFacts space)
     {
         var failing = space.Databases.Where(one => one.Status.Problem is not null).ToList();

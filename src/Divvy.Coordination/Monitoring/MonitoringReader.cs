@@ -67,6 +67,9 @@ internal sealed class MonitoringReader(StoreReportRegistry registry, NamespaceSn
             database is null ? null : ViewOf(database));
     }
 
+    public List<(string Instance, string Setting)> ReadEmptySettings() =>
+        [.. from one in reports from setting in one.Report.EmptySettings select (one.Instance, setting)];
+
     private static DateTimeOffset? TimeOf(long unixMs) =>
         unixMs > 0 && unixMs <= LatestMs ? DateTimeOffset.FromUnixTimeMilliseconds(unixMs) : null;
 

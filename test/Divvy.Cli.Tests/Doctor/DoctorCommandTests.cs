@@ -189,7 +189,7 @@ public sealed class DoctorCommandTests
         cluster.Flags = [.. server, "--token", "monitor:other"];
         await cluster.ExpectAsync(
             "skipped zones namespaces: u2 lacks the role monitor in 1 of them", "skipped versions namespaces", "skipped shards namespaces",
-            "skipped entities namespaces", "skipped shapes namespaces", "skipped database namespaces");
+            "skipped entities namespaces", "skipped shapes namespaces", "skipped database namespaces", "skipped settings namespaces");
     }
 
     [Theory]

@@ -146,6 +146,14 @@ public sealed class ShardStoreOptions
     internal long ShareOf(HashRange range) =>
         Math.Max(ValueMethods.MaxBytes, (long)((range.Width * (ulong)MaxBytes) >> 64));
 
+    /// <summary>The setting that would choose a database if it were not empty; null: there is none.</summary>
+    internal string? FindEmptyConnection()
+    {
+        if (Engine is not null || HasConnectionString || (ConnectionString ?? ConnectionStringFile) is null)
+            return null;
+        return ConnectionString is null ? "Store:ConnectionStringFile" : "Store:ConnectionString";
+    }
+
     internal IEnumerable<IgnoredSetting> FindIgnored()
     {
         var defaults = new ShardStoreOptions();
@@ -153,10 +161,10 @@ public sealed class ShardStoreOptions
             yield return new("Store:CacheBytes", "resident values have no cache. Set Store:Loading to OnDemand.");
         if (Engine is null && !HasConnectionString && Schema != defaults.Schema)
             yield return new("Store:Schema", "the servers keep the values. Set Store:ConnectionString.");
-        if (Engine is null && !HasConnectionString && (ConnectionString ?? ConnectionStringFile) is not null)
+        if (FindEmptyConnection() is { } empty)
         {
             yield return new(
-                ConnectionString is null ? "Store:ConnectionStringFile" : "Store:ConnectionString",
+                empty,
                 "it is empty, so the values are not kept in PostgreSQL. Check its secret, or remove the setting."
                     + " With AddPostgreSqlShardStore, this stops the start.");
         }

@@ -38,7 +38,10 @@ internal sealed class DoctorAdmin(AdminServices services)
             [
                 .. from name in names[true]
                    let reader = services.History.Monitor(snapshot.Get(name))
-                   select new StateFacts(name, reader.ReadEntities(), reader.ReadStorage(), services.Time.GetUtcNow()),
+                   select new StateFacts(name, reader.ReadEntities(), reader.ReadStorage(), services.Time.GetUtcNow())
+                   {
+                       EmptySettings = reader.ReadEmptySettings(),
+                   },
             ],
             WhyNamespacesAreMissing = !services.Mirror.IsSynced ? "This server cannot read them from its store."
                 : names[false].Count() is > 0 and var hidden

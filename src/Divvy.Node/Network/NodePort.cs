@@ -17,6 +17,9 @@ namespace Divvy.Node.Network;
 /// <summary>The port of a node, apart from the application's server and its settings.</summary>
 internal sealed class NodePort : IAsyncDisposable
 {
+    /// <summary>Marks a connection whose caller has not yet shown the key of its secret.</summary>
+    private const string AwaitedKey = "Divvy.AwaitedKey";
+
     private readonly Socket socket;
     private WebApplication? server;
 
@@ -88,10 +91,7 @@ internal sealed class NodePort : IAsyncDisposable
             kestrel.Listen(listener.Http2EndPoint, port => port.Protocols = HttpProtocols.Http2);
             if (security.Tls is null)
                 return;
-            kestrel.Listen(listener.TlsEndPoint, port => port.UseHttps(new TlsHandshakeCallbackOptions
-            {
-                OnConnection = context => new(security.ForServer(context.Connection.RemoteEndPoint)),
-            }));
+            kestrel.Listen(listener.TlsEndPoint, port => UseTls(port, security));
         });
         builder.Services.RemoveAll<IConnectionListenerFactory>()
             .AddSingleton<IConnectionListenerFactory>(listener)
@@ -110,4 +110,25 @@ internal sealed class NodePort : IAsyncDisposable
 
     /// <summary>Gives back a port that never served.</summary>
     public void Release() => socket.Dispose();
+
+    private static void UseTls(ListenOptions port, NodeSecurity security)
+    {
+        // A caller that distrusts this port's key ends the handshake before it shows its own.
+        port.Use(next => async connection =>
+        {
+            await next(connection);
+            if (connection.Items.ContainsKey(AwaitedKey))
+                security.ReportInbound(connection.RemoteEndPoint, NodeSecurity.EndedHandshake);
+        });
+        port.UseHttps(new TlsHandshakeCallbackOptions
+        {
+            OnConnection = context =>
+            {
+                var connection = context.Connection;
+                if (security.Tls!.Current.PinnedKeys is not null)
+                    connection.Items[AwaitedKey] = null;
+                return new(security.ForServer(connection.RemoteEndPoint, () => connection.Items.Remove(AwaitedKey)));
+            },
+        });
+    }
 }

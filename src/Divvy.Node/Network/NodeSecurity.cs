@@ -19,6 +19,10 @@ internal sealed class NodeSecurity(
         "it has a different secret, or certificates instead of one. That is normal while either node is starting and"
         + " has not yet read the secret from its database";
 
+    public const string EndedHandshake =
+        "it has ended the handshake. A node does that if it has a different secret, or certificates instead of one,"
+        + " and its own log then says so. That is normal while either node is starting or stopping";
+
     /// <summary>Nodes retry several times a second.</summary>
     private static readonly TimeSpan repeatAfter = TimeSpan.FromSeconds(30);
 
@@ -39,7 +43,9 @@ internal sealed class NodeSecurity(
     /// <summary>Whether anyone on the network can join at a port that is bound to this address.</summary>
     public bool IsOpenAt(IPAddress address) => AcceptsPlaintext && !IPAddress.IsLoopback(address);
 
-    public SslServerAuthenticationOptions ForServer(EndPoint? remote)
+    /// <param name="remote">The caller.</param>
+    /// <param name="onChecked">Called when the caller's secret is checked.</param>
+    public SslServerAuthenticationOptions ForServer(EndPoint? remote, Action onChecked)
     {
         var material = tls!.Current;
         var options = material.ForServer();
@@ -47,6 +53,7 @@ internal sealed class NodeSecurity(
             return options;
         options.RemoteCertificateValidationCallback = (_, shown, _, _) =>
         {
+            onChecked();
             if (material.IsPinned(shown))
                 return true;
             ReportInbound(remote, shown is null ? "it did not prove that it has the secret" : DifferentSecret);

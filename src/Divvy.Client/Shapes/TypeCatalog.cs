@@ -218,7 +218,8 @@ internal sealed class TypeCatalog
         var converter = ConverterOf(property, value);
         var isKnown = converter is null || (value.IsEnum && ScalarShapes.WritesNames(converter));
         var form = isKnown ? "" : OpaqueForms.Of(value, converter!, property.Options);
-        return ExactMembers.DependsOnInitializer(property, owner) ? form + OpaqueForms.OfOmitted(property, owner) : form;
+        var mayBeOmitted = ExactMembers.DependsOnInitializer(property, owner);
+        return mayBeOmitted ? form + OpaqueForms.OfOmitted(property, owner) : form;
     }
 
     /// <summary>The serializer hides the converter of a nullable member inside one of its own.</summary>

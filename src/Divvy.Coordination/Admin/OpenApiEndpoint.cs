@@ -23,7 +23,8 @@ internal static class OpenApiEndpoint
         using var file = new GZipStream(
             typeof(OpenApiEndpoint).Assembly.GetManifestResourceStream("openapi.json")!, CompressionMode.Decompress);
         var document = JsonNode.Parse(file)!;
-        document["servers"]![0]!["url"] = UriHelper.BuildAbsolute(request.Scheme, request.Host, request.PathBase);
+        var server = UriHelper.BuildAbsolute(request.Scheme, request.Host, request.PathBase);
+        document["servers"]![0]!["url"] = server.TrimEnd('/');
         http.Response.ContentType = "application/json;charset=utf-8";
         using var writer = new Utf8JsonWriter(http.Response.BodyWriter, new() { Indented = true });
         document.WriteTo(writer);

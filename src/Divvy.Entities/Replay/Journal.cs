@@ -187,8 +187,8 @@ internal sealed class Journal
 
     private static bool IsPromptEffect(JournalStep step) => step is { MayHaveEffect: true, FollowsOutside: false };
 
-    private bool WasHeldBesideTheCause(JournalStep step) =>
-        step.IsReplayedFailure && Pages.Doubt is { HasStep: true } doubt && doubt.Step != step.Number && IsInDoubt(step);
+    private bool WasHeldBesideTheCause(JournalStep step) => step.IsReplayedFailure
+        && Pages.Doubt is { HasStep: true } doubt && doubt.Step != step.Number && IsInDoubt(step);
 
     private JournalStep AddCall(JournalEntry entry, CallIdentity call, JournalStep? replaces)
     {

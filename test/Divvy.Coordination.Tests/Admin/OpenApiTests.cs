@@ -6,7 +6,9 @@ using Divvy.Coordination.Tests.Fixtures;
 using Divvy.TestKit;
 using Divvy.TestKit.Clusters;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.OpenApi;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.OpenApi;
 
 namespace Divvy.Coordination.Tests.Admin;
 
@@ -17,6 +19,8 @@ public sealed class OpenApiTests(StoreFixture stores) : IClassFixture<StoreFixtu
     {
         await using var cluster = await TestCluster.StartAsync(stores, StoreKind.Embedded, new NamespaceConfig { Shards = 1 });
         var builder = TestApplication.CreateBuilder();
+        // Generators of clients for the released document need not know a later version.
+        builder.Services.Configure<OpenApiOptions>("v1", options => options.OpenApiVersion = OpenApiSpecVersion.OpenApi3_1);
         builder.Services.AddAdminApi().AddOpenApi("v1", options => options.AddDocumentTransformer((document, _, _) =>
         {
             document.Info.Title = "Divvy admin API";
@@ -36,7 +40,7 @@ public sealed class OpenApiTests(StoreFixture stores) : IClassFixture<StoreFixtu
         if (Environment.GetEnvironmentVariable("REWRITE_SCENARIOS") == "1")
         {
             await File.WriteAllTextAsync(
-                Path.Combine(Checkout.Root, "src/Divvy.Coordination/Admin/openapi.json"), generated.Replace($"{http.BaseAddress}", "/") + "\n");
+                Path.Combine(Checkout.Root, "src/Divvy.Coordination/Admin/openapi.json"), generated.Replace(web.Urls.Single(), "/") + "\n");
         }
         JsonNode.DeepEquals(JsonNode.Parse(await http.GetStringAsync("/openapi/v1.json")), JsonNode.Parse(generated))
             .ShouldBeTrue("openapi.json is outdated: run this test with REWRITE_SCENARIOS=1, and build again");

@@ -24,6 +24,8 @@ public sealed class AppHostTests
             ["CustomAfterMicrosoftCommonTargets"] = noBuild,
             ["Aspire__Dotnet__RestoreProjectsIndividually"] = "true",
             ["ConnectionStrings__postgres"] = postgres.Connection,
+            // Data directories of releases need the default ports.
+            ["Divvy__Node__Port"] = $"{FreePort.ProbeSeries()}",
             ["ASPNETCORE_URLS"] = dashboard,
             ["ASPIRE_DASHBOARD_OTLP_ENDPOINT_URL"] = $"http://{Stage.FreeAddress()}",
             ["ASPIRE_ALLOW_UNSECURED_TRANSPORT"] = "true",

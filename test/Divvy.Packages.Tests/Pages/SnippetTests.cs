@@ -64,6 +64,8 @@ public sealed class SnippetTests
     {
         var sources = Directory.GetFiles(PackageFeed.Repository("src/Divvy.Entities.Generator"), "*.cs").Select(File.ReadAllText);
         var declared = Regex.Matches(string.Concat(sources), "\"(DIVVY[0-9]+)\"").Select(match => match.Groups[1].Value).Order();
+        var analyzers = typeof(EntityGenerator).Assembly.ExportedTypes.Where(type => type.IsSubclassOf(typeof(DiagnosticAnalyzer)))
+            .Select(type => (DiagnosticAnalyzer)Activator.CreateInstance(type)!).ToList();
         List<string> explained = [];
 
         foreach (var section in Page.Text(DiagnosticsPage).Split("\n## ").Skip(1))
@@ -71,7 +73,7 @@ public sealed class SnippetTests
             var id = section[..section.IndexOf('\n')];
             var code = Page.Blocks(DiagnosticsPage, "csharp").Single(section.Contains);
             var (whole, reported) = Generate([("example", code)], hasSdk: true, trimmed);
-            var analyzed = await whole.WithAnalyzers([new HandlerAnalyzer(), new UnawaitedCallAnalyzer(), new AsyncVoidAnalyzer(), new ParallelChangeAnalyzer()]).GetAnalyzerDiagnosticsAsync();
+            var analyzed = await whole.WithAnalyzers([.. analyzers]).GetAnalyzerDiagnosticsAsync();
 
             var diagnostic = reported.Concat(analyzed).DistinctBy(found => found.Id).ShouldHaveSingleItem(id);
             diagnostic.Id.ShouldBe(id);

@@ -1,6 +1,6 @@
 using System.Globalization;
+using Divvy.Client.Http;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.Primitives;
 
@@ -64,20 +64,11 @@ public sealed class ShardKey : IShardRule
     {
         var values = read(context);
         key = values.Count == 1 ? values[0] ?? "" : "";
-        problem = HasUnresolvedDots(context)
-            ? "The request target is a URL whose path has escaped dot segments. Send the path alone (origin form)."
-            : values.Count > 1 ? $"{Source} occurs {values.Count} times, but a request has one key."
+        problem = values.Count > 1 ? $"{Source} occurs {values.Count} times, but a request has one key."
             : key.Length == 0 ? $"{Source} is missing or empty; it determines the request's shard."
             : "";
         return problem.Length == 0;
     }
-
-    /// <summary>Kestrel decodes an absolute-form target after it resolves dot segments, so some can remain. No
-    /// forwarded target has such a path, and the owner would run another endpoint or key.</summary>
-    private static bool HasUnresolvedDots(HttpContext context) =>
-        context.Request.Path.Value is { } path && path.Contains("/.", StringComparison.Ordinal)
-        && context.Features.Get<IHttpRequestFeature>()?.RawTarget is [not '/', ..]
-        && path.Split('/').Any(segment => segment is "." or "..");
 
     private static ShardKey OfRoute(string parameter, bool isText)
     {
@@ -95,8 +86,7 @@ public sealed class ShardKey : IShardRule
     {
         var text = Convert.ToString(context.GetRouteValue(parameter), CultureInfo.InvariantCulture);
         if (text?.Contains("%2F", StringComparison.OrdinalIgnoreCase) != true
-            || context.Features.Get<IHttpRequestFeature>()?.RawTarget
-                .Contains("%252F", StringComparison.OrdinalIgnoreCase) == true)
+            || RawTarget.Of(context).Contains("%252F", StringComparison.OrdinalIgnoreCase))
             return text;
         return text.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase);
     }

@@ -20,9 +20,9 @@ internal static class RawTarget
         var raw = context.Features.Get<IHttpRequestFeature>()?.RawTarget;
         if (raw is ['/', ..])
             return raw.AsSpan().ContainsAnyExceptInRange('!', '~') ? Escape(raw) : raw;
-        if (Uri.TryCreate(raw, UriKind.Absolute, out var absolute))
-            return PathOf(absolute) + (raw.IndexOf('?') is >= 0 and var query ? Escape(raw[query..]) : "");
         var request = context.Request;
+        if (Uri.TryCreate(raw, UriKind.Absolute, out var absolute))
+            return PathOf(absolute, request) + (raw.IndexOf('?') is >= 0 and var query ? Escape(raw[query..]) : "");
         return request.PathBase.ToUriComponent() + request.Path.ToUriComponent() + request.QueryString.Value;
     }
 
@@ -38,12 +38,18 @@ internal static class RawTarget
             : new Uri(text, in Unchanged);
     }
 
-    /// <summary>Kestrel routes a target in absolute form by its <see cref="Uri.LocalPath"/>, in which an escaped slash
-    /// separates. Dot segments that arise there stay escaped, or the owner would resolve them.</summary>
-    private static string PathOf(Uri absolute) =>
-        absolute.LocalPath.Split('/') is var segments && segments.Any(segment => segment is "." or "..")
-            ? absolute.AbsolutePath
-            : string.Join('/', segments.Select(Uri.EscapeDataString));
+    /// <summary>The path of a target in absolute form, as the owner must get it to decode what was routed here.
+    /// </summary>
+    /// <remarks>Kestrel routes by <see cref="Uri.AbsolutePath"/>, and decodes it only if the caller has sent a percent
+    /// sign. Otherwise, the escapes that <see cref="Uri"/> has added, such as that of <c>^</c>, are part of the key.
+    /// </remarks>
+    private static string PathOf(Uri absolute, HttpRequest request)
+    {
+        var path = absolute.AbsolutePath;
+        var hasOwnEscapes = absolute.OriginalString.Split('?')[0].Contains('%');
+        var isUndecoded = !hasOwnEscapes && request.PathBase.Value + request.Path.Value == path;
+        return isUndecoded ? path.Replace("%", "%25", StringComparison.Ordinal) : path;
+    }
 
     /// <summary>HTTP/2 lets characters into a target that would end it in HTTP/1.1, such as a space.</summary>
     private static string Escape(string target) => string.Concat(target.EnumerateRunes().Select(rune =>

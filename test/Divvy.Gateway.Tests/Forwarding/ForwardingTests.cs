@@ -37,15 +37,14 @@ public sealed class ForwardingTests(ScriptedCluster cluster) : IClassFixture<Scr
     }
 
     [Theory]
-    [InlineData("http://a/tenant/..%2F../admin")]
-    [InlineData("http://a/tenant/100%/%2e%2e/./calls")]
-    public async Task Target_InAbsoluteFormWithEscapedDotSegments_IsRejected(string target)
+    [InlineData("http://a/tenant/..%2F../admin", "/tenant/..%2F../admin")]
+    [InlineData("http://a/tenant/a%2Fb", "/tenant/a%2Fb")]
+    [InlineData("http://a/tenant/a/%2e%2e/./calls", "/tenant/calls")]
+    public async Task Target_InAbsoluteFormWithEscapedSeparators_KeepsItsSegments(string target, string forwarded)
     {
         var script = cluster.Add("200", GatewayPath.Yarp);
-        var response = await script.GetAsync(target: target);
-        response.Status.ShouldBe(400);
-        response.Body.ShouldContain("origin form");
-        script.Seen.ShouldBeEmpty();
+        (await script.GetAsync(target: target)).Status.ShouldBe(200);
+        script.Seen.ShouldHaveSingleItem().Target.ShouldBe(forwarded);
     }
 
     [Theory]

@@ -57,6 +57,8 @@ internal sealed class ChannelDialer(ChannelOptions options) : IDisposable
         SocketException refused => new IOException(
             $"{endpoint.Authority}: {new SocketException((int)refused.SocketErrorCode).Message}", failure),
         IOException known when known.Message.Contains(endpoint.Authority, StringComparison.Ordinal) => known,
+        AuthenticationException => new IOException(
+            $"{endpoint.Authority}: {failure.GetBaseException().Message}", failure),
         _ => new IOException($"{endpoint.Authority}: {failure.Message}", failure),
     };
 

@@ -11,6 +11,10 @@ root=$(cd "$(dirname "$0")/.." && pwd)
 mkdir -p "$2"
 git -C "$root" archive "$1" | tar -x -C "$2"
 cp "$root/global.json" "$2"
+# The commit precompiles its libraries against the SDK's runtime, which must be that of its own framework.
+for targets in "$2"/eng/Precompile*.targets; do
+  [ ! -f "$targets" ] || sed -i.old 's/$(BundledNETCoreAppPackageVersion)/$(TargetFramework.Substring(3)).0/g' "$targets"
+done
 # A newer SDK has warnings that the commit could not know.
 cat >"$2/Directory.Build.targets" <<'TARGETS'
 <Project>

@@ -1,9 +1,10 @@
 """Packs this checkout or a release, and publishes applications from those packages, as a user does."""
-import functools, os, pathlib, shutil, subprocess, sys, tempfile
+import functools, os, pathlib, re, shutil, subprocess, sys, tempfile
 
 BENCH = pathlib.Path(__file__).resolve().parents[1]
 ROOT = BENCH.parent
-DIVVY = os.environ.get("DIVVY") or str(ROOT / "src/Divvy.Cli/bin/Release/net11.0/divvy")
+FRAMEWORK = "net11.0"
+DIVVY = os.environ.get("DIVVY") or str(ROOT / f"src/Divvy.Cli/bin/Release/{FRAMEWORK}/divvy")
 RELEASE = os.environ.get("RELEASE", "f54430f5")
 # Outside the checkout, whose build settings must not apply.
 APPS = pathlib.Path(os.environ.get("APPS", f"{tempfile.gettempdir()}/divvy-apps")).resolve()
@@ -30,10 +31,14 @@ def name_versions(systems):
 
 @functools.cache
 def release_sources():
-    """They are kept under their commit, because a name such as HEAD~1 moves."""
+    """They are kept under their commit, because a name such as HEAD~1 moves.
+    They get this checkout's framework, so that a ratio compares two versions of Divvy and not two runtimes."""
     commit = run("git", "-C", ROOT, "rev-parse", "--short=8", RELEASE).strip()
     sources = APPS / "source" / commit
     run(ROOT / "eng/extract-release.sh", commit, sources)
+    for project in *sources.rglob("*.props"), *sources.rglob("*.csproj"):
+        if "obj" not in project.relative_to(sources).parts:
+            project.write_text(re.sub(r"(?<=<TargetFramework>)net\d+\.0", FRAMEWORK, project.read_text()))
     return sources
 
 

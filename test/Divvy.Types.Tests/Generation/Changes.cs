@@ -179,9 +179,11 @@ internal sealed class Changes(Random random)
     private History ReuseName()
     {
         var without = first with { Members = first.Members.Remove(Some) };
+        // A new member needs a default that can be written, which that of an immutable array or a Vogen struct is not.
+        var other = Some with { Id = 20, Name = "Other", Attributes = "", Initial = Some.Initial ?? Some.OrdinaryValue() };
         return new("a name is used again", first, without, Add(without, Some with { Id = 20, Initial = Some.Container.Initial?.Replace("«T»", Some.Leaf.Type) }))
         {
-            Remedy = ("another name", Add(without, Some with { Id = 20, Name = "Other", Attributes = "" })),
+            Remedy = ("another name", Add(without, other)),
         };
     }
 

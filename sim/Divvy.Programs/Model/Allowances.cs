@@ -188,7 +188,10 @@ internal static partial class Allowances
         var began = evidence.Causes[caller.Cause].First().Began;
         var requests = history.Runs.Where(run => run.Began <= caller.Ended && LastRequestOf(run) >= began).Sum(run => run.CountRequestsTo(entity));
         var work = evidence.Work.Values.Count(one => one.Entity == entity && MayBePending(one, began, caller.Ended));
-        return requests + work > history.Settings.Queue;
+        // After a rewind, the entity's records come again in one delivery, whose turn finds them to be repeats.
+        var getsRepeats = history.Happened(TimeSpan.Zero, caller.Ended, Op.Rewind)
+            && evidence.Work.Values.Any(one => one.Op == Op.Record && one.Entity == entity);
+        return requests + work + (getsRepeats ? 1 : 0) > history.Settings.Queue;
 
         // The recorder does not see when an interrupted run has ended, or a call that was not awaited.
         static TimeSpan LastRequestOf(Run run) =>

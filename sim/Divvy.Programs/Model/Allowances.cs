@@ -181,6 +181,17 @@ internal static partial class Allowances
     private static bool HasTooLittleTimeLeft(Evidence evidence, Run caller, string entity) => evidence.Turns[entity].Any(turn =>
         turn.Ended > caller.Began && turn.Ended <= caller.Ended && callTimeout - (turn.Ended - caller.Began) < 2 * (turn.Ended - turn.Began));
 
+    /// <summary>E6: the messages of a turn that has sent about a hundred wait in bundles for room in the outbox, and later ones
+    /// of their sender wait behind them. Returns when the last of those has begun before an attempt.</summary>
+    public static TimeSpan MayWaitInBundlesUntil(Evidence evidence, Work message, Run attempt)
+    {
+        // A transaction has 100 values, and the turn needs some for itself.
+        const int MostWithoutBundles = 80;
+        var earlier = evidence.Work.Values.Where(one => one.Op == Op.Send && one.Parent!.Entity == message.Parent!.Entity && one.Parent.Id <= message.Parent.Id);
+        var bundled = earlier.GroupBy(one => one.Parent).Where(turn => turn.Count() > MostWithoutBundles).SelectMany(turn => turn);
+        return bundled.SelectMany(one => one.Attempts).Where(run => run.Id < attempt.Id).Select(run => run.Began).DefaultIfEmpty().Max();
+    }
+
     /// <summary>E9: a queue holds MaxQueuedTurns turns. So more than that must have wanted the entity while the caller ran.</summary>
     private static bool MayFindTheQueueFull(Evidence evidence, Run caller, string entity)
     {

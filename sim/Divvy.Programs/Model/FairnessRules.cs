@@ -34,6 +34,8 @@ internal sealed class FairnessRules(Evidence evidence)
             var due = work.Parent!.Ended + work.Instruction.Duration + history.ClockError;
             if (first.Began - due <= MaxIdleWait || !history.IsTimely(work.Parent.Began, first.Began))
                 continue;
+            if (work.Op == Op.Send && first.Began - MayWaitInBundlesUntil(evidence, work, first) <= MaxIdleWait)
+                continue;
             var idleSince = evidence.Turns[work.Entity].Where(turn => turn.Id < first.Id).Select(turn => turn.Ended).Append(due).Max();
             if (first.Began - idleSince > MaxIdleWait)
                 evidence.Report("fairness", "work has waited while its entity was idle", first, $"for {(first.Began - idleSince).TotalSeconds:F0} s");

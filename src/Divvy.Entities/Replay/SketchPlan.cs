@@ -1,3 +1,6 @@
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Divvy.Client.Calls.Json;
 using Divvy.Client.Shapes;
 using Divvy.Core.Keys;
 using Divvy.StorageFormats.Shapes;
@@ -21,7 +24,7 @@ internal sealed class SketchPlan(TypeShape shape, SketchPlans plans, TypeCatalog
     /// <summary>The members of an object, by the names that it accepts.</summary>
     public Dictionary<string, Member> Members => field ??= shape.Members.ToDictionary(
         member => member.Name,
-        member => new Member(KeyHash.Of(member.Name), member, plans.Of(member.Type)),
+        member => new Member(KeyHash.Of(member.Name), member, plans.Of(member.Type), FindOmitting(member)),
         shape.IsCaseSensitive ? StringComparer.Ordinal : StringComparer.OrdinalIgnoreCase);
 
     /// <summary>The members whose absence is a value, and not a sign of another version.</summary>
@@ -52,5 +55,23 @@ internal sealed class SketchPlan(TypeShape shape, SketchPlans plans, TypeCatalog
         _ => "",
     };
 
-    internal sealed record Member(ulong NameHash, MemberShape Shape, SketchPlan Plan);
+    private JsonPropertyInfo? FindOmitting(MemberShape member)
+    {
+        if (!member.IsOmissible)
+            return null;
+        var owner = catalog.Options!.GetTypeInfo(catalog.TypeOf(shape)!);
+        return owner.Properties.FirstOrDefault(
+            property => property.Name == member.Name && ExactMembers.DependsOnInitializer(property, owner));
+    }
+
+    /// <param name="NameHash">A hash of its name.</param>
+    /// <param name="Shape">Its shape.</param>
+    /// <param name="Plan">The plan of its type.</param>
+    /// <param name="Omitting">Its contract, if versions up to 0.4.0 leave out its default.</param>
+    internal sealed record Member(ulong NameHash, MemberShape Shape, SketchPlan Plan, JsonPropertyInfo? Omitting)
+    {
+        /// <summary>Later versions write that default, and their sketches must still agree with stored ones.</summary>
+        public bool Counts(JsonElement value) =>
+            !Shape.IsComputed && (Omitting is null || !ExactMembers.IsDefault(value, Omitting));
+    }
 }

@@ -155,7 +155,7 @@ internal sealed class SketchWriter(bool sorts)
         {
             if (!plan.Members.TryGetValue(property.Name, out var member))
                 AddUnknown(path, property, plan);
-            else if (!member.Shape.IsComputed)
+            else if (member.Counts(property.Value))
                 AddValue(PositionOf(member), property.Value, member.Plan);
         }
 

@@ -48,6 +48,28 @@ public sealed class CallSketchTests
         CallSketch.Agree(first, SketchOf(new First(1, Stage.Paid), "another method")).ShouldBeFalse();
     }
 
+    /// <summary>Plain System.Text.Json writes what version 0.4.0 has sent.</summary>
+    [Theory]
+    [InlineData(JsonIgnoreCondition.Never)]
+    [InlineData(JsonIgnoreCondition.WhenWritingNull)]
+    [InlineData(JsonIgnoreCondition.WhenWritingDefault)]
+    public void Write_ForDefaultsThatAReleaseHasOmitted_GivesTheSketchOfThatRelease(JsonIgnoreCondition condition)
+    {
+        var options = new JsonSerializerOptions(JsonSerializerDefaults.Web) { DefaultIgnoreCondition = condition };
+        var current = new JsonCallSerializer(options);
+        Sparse[] values = [new(), new() { Price = 0.00m }, new() { Note = "", Count = 1, Limit = 0 }, new() { Price = 1, Id = Guid.AllBitsSet }];
+
+        foreach (var value in values)
+            SketchOfJson(current.ToBytes(value)).ShouldBe(SketchOfJson(ByteString.CopyFrom(JsonSerializer.SerializeToUtf8Bytes(value, options))), $"{value}");
+
+        ByteString SketchOfJson(ByteString json)
+        {
+            var sketch = SketchWriter.Write("M", new() { Arguments = { json } }, [new("value", typeof(Sparse), true)], current).Sketch;
+            sketch.ShouldNotBeEmpty();
+            return sketch;
+        }
+    }
+
     [Fact]
     public void Write_GivesTheBytesThatAreStored() => SketchOf(new[] { new First(1, Stage.Paid) }).ToBase64()
         .ShouldBe("knEU7ZMDRXWybM9Ojo9norCAkzdtZqlgjNhIEClF7qLw2fdkmXiu0CqpWiQjYE+wx15CGvAn4Xo=");
@@ -92,6 +114,21 @@ public sealed class CallSketchTests
 
     private static ByteString SketchOf<T>(T value, string method = "M") =>
         SketchWriter.Write(method, new() { Arguments = { serializer.ToBytes(value) } }, [new("value", typeof(T), true)], serializer).Sketch;
+
+    private sealed record Sparse
+    {
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+        public string? Note { get; init; }
+
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+        public decimal Price { get; init; }
+
+        public int Count { get; init; }
+
+        public int? Limit { get; init; }
+
+        public Guid Id { get; init; }
+    }
 
     [JsonDerivedType(typeof(Leaf), "leaf")]
     private record Node

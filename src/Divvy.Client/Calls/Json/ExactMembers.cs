@@ -54,6 +54,17 @@ internal static class ExactMembers
             || (condition is JsonIgnoreCondition.WhenWritingNull && takesNull);
     }
 
+    /// <summary>Whether a member's JSON is the default of its type, which is what such a member has left out.</summary>
+    public static bool IsDefault(JsonElement json, JsonPropertyInfo property)
+    {
+        var type = property.PropertyType;
+        if (!type.IsValueType || Nullable.GetUnderlyingType(type) is not null)
+            return json.ValueKind == JsonValueKind.Null;
+        // With a converter, the default is still left out.
+        return property.CustomConverter is null
+            && RuntimeHelpers.GetUninitializedObject(type).Equals(json.Deserialize(property.Options.GetTypeInfo(type)));
+    }
+
     public static bool IsPopulated(JsonPropertyInfo property, JsonTypeInfo owner) =>
         JsonObjectCreationHandling.Populate == (property.ObjectCreationHandling
             ?? owner.PreferredPropertyObjectCreationHandling ?? owner.Options.PreferredObjectCreationHandling);

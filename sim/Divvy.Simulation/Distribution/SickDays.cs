@@ -25,6 +25,10 @@ internal sealed class SickDays(SimWorld world, DistributionCluster cluster, Oper
 
     private readonly SimRandom random = world.Fork("sick days");
     private readonly SortedDictionary<ShardId, TimeSpan> darkSince = [];
+
+    /// <summary>The parents of dark shards that have never been served.</summary>
+    private readonly Dictionary<ShardId, ShardId> parents = [];
+
     private HashSet<string> names = [];
     private int begun;
     private int asked;
@@ -109,19 +113,28 @@ internal sealed class SickDays(SimWorld world, DistributionCluster cluster, Oper
     /// <summary>At most one shard at a time is without an owner that serves because of one sick instance.</summary>
     private void CheckDarkness(List<InstanceNode> sick)
     {
-        foreach (var shard in cluster.Records.Shards.Keys)
+        foreach (var (shard, version) in cluster.Records.Shards)
         {
             if (cluster.Owners.OwnerOf(shard) is not null)
+            {
                 darkSince.Remove(shard);
-            else
-                darkSince.TryAdd(shard, world.Now);
+                parents.Remove(shard);
+            }
+            else if (darkSince.TryAdd(shard, world.Now) && version.Record is { Inherits: true, Parents: [var parent] })
+            {
+                parents[shard] = parent;
+            }
         }
 
         var bound = handedOverWithin + (4 * cluster.Settings.Loading);
         var dark = darkSince.Where(entry => world.Now - entry.Value > bound).Select(entry => entry.Key).ToList();
-        var tooLong = bound + TimeSpan.FromMilliseconds(cluster.Settings.Namespace.ToDeadlines().ActivationTimeoutMs);
+        // R25: the children of a split wait for one PrepareDrop of their parent, and their first activation has both deadlines.
+        var hung = dark.DistinctBy(shard => parents.GetValueOrDefault(shard, shard)).Count();
+        var deadlines = cluster.Settings.Namespace.ToDeadlines();
+        var isTooLong = darkSince.Any(entry => (world.Now - entry.Value - bound).TotalMilliseconds
+            > deadlines.ActivationTimeoutMs + (parents.ContainsKey(entry.Key) ? deadlines.PrepareTimeoutMs : 0));
         var bearable = sick.Count > 1 ? begun : sick.Count(one => one.Sickness!.Hangs);
-        if (dark.Count > bearable || (sick.Count == 1 && darkSince.Values.Any(since => world.Now - since > tooLong)))
+        if (hung > bearable || (sick.Count == 1 && isTooLong))
         {
             report.Violated(
                 "sick instances",

@@ -1,4 +1,5 @@
 using Divvy.Client.Calls;
+using Divvy.Client.Calls.Json;
 using Divvy.Client.Storage;
 
 namespace Divvy.Entities;
@@ -61,6 +62,7 @@ internal sealed class TurnObjects(EntityTurn turn, Activation activation, Stored
     /// <exception cref="InvalidOperationException">The method has broken a rule.</exception>
     public void Complete()
     {
+        InexactWrite.Reset();
         if (turn.IsReadOnly)
             CompleteRead(resident!);
         else if (turn.Changes.IsUnfinished)
@@ -139,6 +141,7 @@ internal sealed class TurnObjects(EntityTurn turn, Activation activation, Stored
 
     private void CompleteWrite(Resident written, byte[] state)
     {
+        var isInexact = InexactWrite.WasSeen;
         // An entity with items keeps the new state, so that it still exists and is listed.
         var isCleared = Resident.AreEqual(state, turn.Changes.ClearedState) && !turn.UseCollections().HasItems();
         // A state that was set must not depend on defaults, which a later version can change (E35).
@@ -150,7 +153,9 @@ internal sealed class TurnObjects(EntityTurn turn, Activation activation, Stored
             turn.Changes.SetState(next);
         written.Written(next, state);
         // The next turn decides whether the new state needs a draft.
-        if (isCleared && !Resident.AreEqual(state, turn.Hosted!.Initial?.Bytes))
+        var mayNeedDraft = isCleared && !Resident.AreEqual(state, turn.Hosted!.Initial?.Bytes);
+        // The next turn must see the same state as after a restart (E35).
+        if (mayNeedDraft || (isInexact && next is not null))
             Discard();
     }
 

@@ -50,15 +50,24 @@ internal static class CollectionComparers
             property.Set = (owner, value) => set(owner, Like(field.GetValue(owner), value));
         var get = property.Get!;
         object? verified = null;
+        var initial = new Lazy<object?>(() => field.GetValue(new DefaultFactory(info.Type).Create()));
         property.Get = owner =>
         {
             var value = get(owner);
+            if (value is not null && IsReadLike(initial.Value, value))
+                InexactWrite.Note();
             if (!TrialCopy.IsCopying && CustomOf(value) is { } comparer
                 && (AreEqual(comparer, verified) || AreEqual(comparer, CustomOf(get(TrialCopy.Of(owner, info))))))
                 (verified, restored) = (comparer, value);
             return value;
         };
     }
+
+    /// <summary>Whether an assigned collection is read with the type or comparer of the initial one, and not its own.
+    /// </summary>
+    private static bool IsReadLike(object? initial, object assigned) =>
+        initial is not null && PropertyOf(initial.GetType()) is not null
+        && (initial.GetType() != assigned.GetType() || (CustomOf(initial) is not null && CustomOf(assigned) is null));
 
     private static bool AreEqual(object comparer, object? other) => comparer.Equals(other)
         || (comparer.GetType() == other?.GetType() && TypeLayout.Fields(comparer.GetType())

@@ -14,7 +14,7 @@ namespace Divvy.Client.Calls.Json;
 /// <summary>Compares two objects by the data that they hold. Thread-safe.</summary>
 /// <remarks>An object is compared field by field, because its own <c>Equals</c> may see only an identifier, or take two
 /// equal lists for different. Where a converter writes a type, <c>Equals</c> speaks for its private fields, which can
-/// be caches.</remarks>
+/// be caches. A difference that it accepts is noted in <see cref="InexactWrite"/>.</remarks>
 [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Trimming.InspectsOnly)]
 [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Trimming.InspectsOnly)]
 internal sealed class ValueComparer(JsonSerializerOptions options)
@@ -96,6 +96,31 @@ internal sealed class ValueComparer(JsonSerializerOptions options)
     private static bool AreEqual(JsonElement written, JsonElement read) =>
         written.GetRawText() == read.GetRawText() || JsonElement.DeepEquals(written, read);
 
+    /// <summary>Whether two scalars are equal, although their <c>Kind</c>, offset or trailing zeros may differ.
+    /// </summary>
+    private static bool AreEqualScalars(object written, object read)
+    {
+        var isExact = (written, read) switch
+        {
+            (DateTime one, DateTime other) => one == other && one.Kind == other.Kind,
+            (DateTimeOffset one, DateTimeOffset other) => one.EqualsExact(other),
+            (decimal one, decimal other) => one == other && one.Scale == other.Scale,
+            _ => written.Equals(read),
+        };
+        if (!isExact)
+            InexactWrite.Note();
+        return isExact || AsStored(written).Equals(read);
+    }
+
+    private static bool HaveEqualValue(FieldInfo field, object written, object read) =>
+        (field.GetValue(written), field.GetValue(read)) switch
+        {
+            (null, var other) => other is null,
+            ({ } one, { } other) when TypeLayout.IsScalar(one.GetType()) => AreEqualScalars(one, other),
+            ({ } one, { } other) => AreEqual(one, other),
+            _ => false,
+        };
+
     private static string? Verdict(bool isSame) => isSame ? null : "";
 
     private static bool IsCache(FieldInfo field) => TypeLayout.IsLazy(field) && !TypeLayout.MayHoldArguments(field);
@@ -113,7 +138,7 @@ internal sealed class ValueComparer(JsonSerializerOptions options)
             return Verdict(IsNull(written) == IsNull(read));
         var layout = layouts.GetOrAdd(written!.GetType(), static (type, self) => self.LayoutOf(type), this);
         if (layout.Form == Form.Scalar)
-            return Verdict(written.Equals(read) || AsStored(written).Equals(read));
+            return Verdict(AreEqualScalars(written, read!));
         if (IsDefault(written) && IsDefault(read!))
             return Verdict(written.GetType() == read!.GetType());
         // A default immutable array or JSON element throws when it is used.
@@ -146,7 +171,12 @@ internal sealed class ValueComparer(JsonSerializerOptions options)
     private bool AreAlike(object written, object read, Layout layout, Path path)
     {
         if (AreEqual(written, read))
+        {
+            if (layout.Form != Form.Framework && !layout.Hidden.All(field => HaveEqualValue(field, written, read)))
+                InexactWrite.Note();
             return layout.Form == Form.Framework || layout.Exposed.All(IsSame);
+        }
+
         if (layout is { Form: Form.Framework, HasEquals: false })
             return written.ToString() == read.ToString();
         return layout.Fields.All(IsSame);
@@ -175,6 +205,8 @@ internal sealed class ValueComparer(JsonSerializerOptions options)
     /// <summary>A query that gives other elements each time has no value apart from the one that was written.</summary>
     private string? FindInSequence(IEnumerable written, IEnumerable read, Layout layout, Path path)
     {
+        if (CollectionComparers.CustomOf(written) is null != CollectionComparers.CustomOf(read) is null)
+            InexactWrite.Note();
         List<object?> elements = [.. written.Cast<object?>()];
         var difference = FindInElements(elements, [.. read.Cast<object?>()], layout, path);
         if (difference is null || written is not IEnumerator)
@@ -277,6 +309,8 @@ internal sealed class ValueComparer(JsonSerializerOptions options)
     private sealed record Layout(Form Form, FieldInfo[] Fields)
     {
         public FieldInfo[] Exposed { get; } = Array.FindAll(Fields, IsExposed);
+
+        public FieldInfo[] Hidden { get; } = Array.FindAll(Fields, one => !IsExposed(one));
 
         public bool HasEquals { get; init; }
 

@@ -25,6 +25,10 @@ internal static class TypeLayout
     public static List<FieldInfo> StateFields(Type type) =>
         [.. Fields(type).Where(field => !IsIgnored(field, IsNamed(field) ? null : type) && !IsTransient(field))];
 
+    /// <summary>The fields that hold data, and that an attribute excludes.</summary>
+    public static IEnumerable<FieldInfo> IgnoredFields(Type type) =>
+        Fields(type).Except(StateFields(type)).Where(field => !IsTransient(field));
+
     public static bool IsFramework(Type type) =>
         type.Assembly.GetName().Name?.StartsWith("System.", StringComparison.Ordinal) == true;
 

@@ -12,6 +12,13 @@ internal sealed partial class Handler
         var arguments = outcome is null ? ended.Invocation.Arguments : ended.Invocation.Arguments.Prepend(outcome);
         var invocation = new Invocation { Method = Method, Arguments = { arguments.Take(ArgumentCount) } };
         invocation.Context = ended.Invocation.Context;
+        var offset = outcome is null ? 0 : 1;
+        for (var index = offset; index < invocation.Arguments.Count; index++)
+        {
+            if (ended.Invocation.FindWhole(index - offset) is { } whole)
+                invocation.SetWhole(index, whole);
+        }
+
         return new()
         {
             Invocation = invocation,

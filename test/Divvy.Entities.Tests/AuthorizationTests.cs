@@ -49,7 +49,7 @@ public sealed class AuthorizationTests(RoleCluster cluster) : IClassFixture<Role
             "Address.type",
             "EntityRequest.fire", "EntityRequest.journal", "EntityRequest.probe",
             "FillOperation.claim", "FillOperation.rebuild", "FillOperation.report",
-            "Invocation.lacks_marks",
+            "Invocation.lacks_marks", "Invocation.whole",
             "Message.cause", "Message.drop_command", "Message.effect", "Message.incarnation", "Message.is_outcome", "Message.on_failure",
             "Once.caller", "Once.journal", "Once.turn", // The last one only inside itself
             "PartOperation.probe", "PartOperation.read",

@@ -110,13 +110,13 @@ public sealed class JsonCallSerializer : IShardCallSerializer
 
     /// <summary>Records what the objects of a value were read from, so that its unknown members can follow them.
     /// </summary>
-    internal void NoteRead<T>(T value, ReadOnlySpan<byte> json)
+    internal void NoteRead<T>(T value, ReadOnlySpan<byte> json, object scope)
     {
         var stored = MemberMerge.Parse(json);
         try
         {
             var root = new StoredPart("", stored, JsonShape.Of(stored, typeof(T), options)!);
-            ObjectOrigins.NoteRead(Describe(value), root);
+            ObjectOrigins.NoteRead(Describe(value), root, scope);
         }
         catch (NotSupportedException)
         {

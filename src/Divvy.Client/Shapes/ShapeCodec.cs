@@ -39,6 +39,10 @@ internal sealed class ShapeCodec : IShardCallSerializer
     /// <summary>False: Divvy cannot see into the values, so it translates none.</summary>
     public bool IsChecked => catalog.Options is not null;
 
+    /// <summary>The same object for all codecs that store values in the same form: those of one namespace and
+    /// serializer.</summary>
+    public object Scope => catalog;
+
     private JsonTranslator Unmarked => field ??= new(catalog, Binding) { LacksMarks = true };
 
     /// <summary>Whether a translation can change a value of a type.</summary>

@@ -17,4 +17,7 @@ internal enum Translation
 
     /// <summary>Reading back what was written, for a type that has a migration but no recorded mark.</summary>
     Check = 8,
+
+    /// <summary>Keeping the members that only a later version knows, when an object is sent or received.</summary>
+    Carry = 16,
 }

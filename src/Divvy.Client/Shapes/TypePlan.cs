@@ -38,6 +38,7 @@ internal sealed class TypePlan
             Unmigrated.UnionWith(binding.UnmigratedOf(type).Except(Obsolete));
             FormerDefaults.AddRange(binding.FormerDefaultsOf(type.Name));
             Needs |= History.Foreign.Any() ? Translation.ReadArgument : Translation.None;
+            Needs |= History.HasNewerMembers ? Translation.Carry : Translation.None;
         }
         var hasChangedMembers = Obsolete.Count + Unmigrated.Count + FormerDefaults.Count > 0;
         Mark = binding.Forms.MarkOf(type.Name);

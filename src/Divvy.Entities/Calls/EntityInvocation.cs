@@ -13,14 +13,22 @@ public readonly struct EntityInvocation
     private readonly IShardCallSerializer serializer;
     private readonly Invocation invocation;
 
-    private EntityInvocation(IShardCallSerializer serializer, string method)
+    /// <summary>Has the shapes of the versions; null: this process is no admitted instance of the namespace.</summary>
+    private readonly ShapeCodec? codec;
+
+    private EntityInvocation(IShardCallSerializer serializer, string method, ShapeCodec? codec = null)
     {
         this.serializer = serializer;
+        this.codec = codec ?? serializer as ShapeCodec;
         invocation = new() { Method = method };
     }
 
     public static EntityInvocation Of<T>(EntityRef<T> entity, string method)
-        where T : class, IEntityContract => new(entity.Transport.Serializer, method);
+        where T : class, IEntityContract
+    {
+        var admitted = entity.Transport.Shapes.Hosted is { Record: not null } hosted ? hosted.Calls : null;
+        return new(entity.Transport.Serializer, method, admitted);
+    }
 
     public static EntityInvocation Of<T>(EntitySender<T> entity, string method)
         where T : class, IEntityContract => new(entity.Serializer, method);
@@ -30,7 +38,7 @@ public readonly struct EntityInvocation
 
     public EntityInvocation With<TArgument>(TArgument argument)
     {
-        invocation.Arguments.Add(serializer.ToArgument(argument));
+        Add(argument);
         invocation.DefaultArguments = 0;
         return this;
     }
@@ -39,7 +47,7 @@ public readonly struct EntityInvocation
     public EntityInvocation WithOptional<TArgument>(TArgument argument, TArgument defaultValue)
     {
         var isDefault = EqualityComparer<TArgument>.Default.Equals(argument, defaultValue);
-        invocation.Arguments.Add(serializer.ToArgument(argument));
+        Add(argument);
         invocation.DefaultArguments = isDefault ? invocation.DefaultArguments + 1 : 0;
         return this;
     }
@@ -75,7 +83,7 @@ public readonly struct EntityInvocation
         {
             shapes.Check(codec, PlaceKind.Result, call.Class!, invocation.Method);
             return reply.HasResult
-                ? codec.Read<TResult>(reply.Result.Span)
+                ? codec.ReadWhole<TResult>(reply.Result)
                 : throw new InvalidDataException("The owner's version of the method returns nothing.");
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
@@ -134,6 +142,13 @@ public readonly struct EntityInvocation
         {
             throw new EntityException($"{call}: {failure.Message}", failure.Reply, reply.MayHaveEffect);
         }
+    }
+
+    private void Add<TArgument>(TArgument argument)
+    {
+        invocation.Arguments.Add(serializer.ToArgument(argument));
+        if (codec?.TryToWholeBytes(argument) is { } whole)
+            invocation.SetWhole(invocation.Arguments.Count - 1, whole);
     }
 
     private OutgoingCall CallOf<T>(EntityRef<T> entity, bool isReadOnly)

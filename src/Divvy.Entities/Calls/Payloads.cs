@@ -1,6 +1,7 @@
 using Divvy.Client.Calls;
 using Divvy.Client.Framing;
 using Divvy.Client.Shapes;
+using Divvy.Client.Storage;
 using Divvy.Entities.Protocol;
 using Divvy.StorageFormats;
 using Google.Protobuf;
@@ -15,6 +16,23 @@ internal static class Payloads
         using var scratch = Scratch.Rent();
         serializer.Write(scratch, value);
         return ByteString.CopyFrom(scratch.Written);
+    }
+
+    /// <summary>Serializes a result or an event, with the members that this version does not know.</summary>
+    public static ByteString ToWholeBytes<T>(this ShapeCodec codec, T value) =>
+        codec.TryToWholeBytes(value) ?? codec.ToBytes(value);
+
+    /// <inheritdoc cref="CarriedMembers.TryWrite"/>
+    public static ByteString? TryToWholeBytes<T>(this ShapeCodec codec, T value) =>
+        CarriedMembers.TryWrite(codec, value) is { } whole ? UnsafeByteOperations.UnsafeWrap(whole) : null;
+
+    /// <summary>Reads a result or an argument, which the current turn can store with all its members.</summary>
+    public static T ReadWhole<T>(this ShapeCodec codec, ByteString json)
+    {
+        if (!codec.Needs(typeof(T), Translation.Carry))
+            return codec.Read<T>(json.Span);
+        var holder = EntityTurn.Current is { MayWrite: true } turn ? turn.RunningEntity : null;
+        return CarriedMembers.Read<T>(codec, json.Span, holder);
     }
 
     public static ByteString Translate(this ShapeCodec codec, ByteString json, Type type, Translation direction) =>
@@ -37,9 +55,9 @@ internal static class Payloads
                 return (T)(object)FinalFailure.FromBytes(bytes);
             bytes = codec.Translate(bytes, typeof(T), Translation.ReadArgument, invocation.LacksMarks);
             var value = codec.Plain.Read<T>(bytes);
-            return (codec.Plain as JsonCallSerializer)?.FindUnknownMember<T>(bytes) is { } member
-                ? throw new InvalidDataException($"The owner's version does not know its member '{member}'.")
-                : value;
+            if ((codec.Plain as JsonCallSerializer)?.FindUnknownMember<T>(bytes) is { } member)
+                throw new InvalidDataException($"The owner's version does not know its member '{member}'.");
+            return invocation.FindWhole(index) is { } whole ? codec.ReadWhole<T>(whole) : value;
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {

@@ -117,5 +117,5 @@ public abstract class Entity<
     protected long LastEvent => Math.Max(Turn.ReadCounter(ValueNames.LastEvent), Turn.Context.EventFloor());
 
     /// <summary>Publishes an event. It is stored with this turn, and subscribers receive it after that.</summary>
-    protected void Publish(TEvent value) => Turn.Changes.Publish(Turn.Context.Serializer.ToBytes(value));
+    protected void Publish(TEvent value) => Turn.Changes.Publish(Turn.Context.Serializer.ToWholeBytes(value));
 }

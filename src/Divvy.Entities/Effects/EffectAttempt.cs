@@ -156,7 +156,7 @@ internal sealed class EffectAttempt
             return EntityReply.Failed(Outcome.TooLarge, error);
         }
 
-        return run.Result is { } result ? new() { Result = result } : new();
+        return run.Result is { } result ? new() { Result = result, WholeResult = run.WholeResult } : new();
     }
 
     private EntityReply Failed(Exception failure)

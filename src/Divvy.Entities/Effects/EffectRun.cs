@@ -42,6 +42,9 @@ public sealed class EffectRun
     /// <summary>Null: the method has no result, or no handler takes it.</summary>
     internal ByteString? Result { get; private set; }
 
+    /// <inheritdoc cref="EntityReply.WholeResult"/>
+    internal ByteString? WholeResult { get; private set; }
+
     /// <summary>Why the result of a method that has succeeded could not be serialized.</summary>
     internal Exception? ResultFailure { get; private set; }
 
@@ -71,8 +74,10 @@ public sealed class EffectRun
     {
         try
         {
-            if (message.Effect.OnResult?.ArgumentCount > 0)
-                Result = context.Serializer.ToBytes(value);
+            if (message.Effect.OnResult is not { ArgumentCount: > 0 })
+                return;
+            WholeResult = context.Serializer.TryToWholeBytes(value);
+            Result = context.Serializer.ToBytes(value);
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {

@@ -51,6 +51,8 @@ internal readonly record struct WorkTransition(WorkStep Step, Message Message, l
         if (step != WorkStep.HandleResult)
             return new(step, work);
         var call = work.Effect.OnResult.ToMessage(reply.HasResult ? reply.Result : null, work);
+        if (reply.WholeResult is { } whole)
+            call.Invocation.SetWhole(0, whole);
         if (context.CanStore(call))
             return new(step, call);
         var error = $"The effect has succeeded, but its result has {reply.Result.Length} bytes. MaxValueBytes and"

@@ -2,6 +2,7 @@ using Divvy.Client.Calls;
 using Divvy.Client.Containment;
 using Divvy.Client.Storage;
 using Divvy.Rpc.Sharding;
+using Google.Protobuf;
 
 namespace Divvy.Entities.Protocol;
 
@@ -38,6 +39,10 @@ internal sealed partial class EntityReply : IProtocolMessage
 
     /// <summary>The exception that the caller's code has got for this failure.</summary>
     public Exception? Thrown { get; set; }
+
+    /// <summary>An effect's result with the members that this version does not know, for the argument of its handler.
+    /// Null: it has none. It is not sent.</summary>
+    public ByteString? WholeResult { get; init; }
 
     public static EntityReply Failed(Outcome outcome, string error) =>
         new() { Outcome = outcome, Error = error.Length > MaxErrorLength ? $"{error[..MaxErrorLength]}..." : error };

@@ -200,7 +200,7 @@ public sealed class EntityTurn
     /// <summary>Resolves a parameter that is marked <c>[FromServices]</c> or <c>[FromKeyedServices]</c>.</summary>
     public T Service<T>(object? key, bool isRequired) => Services.Resolve<T>(key, isRequired, this);
 
-    public void Return<T>(T value) => Result = Context.Serializer.ToBytes(value);
+    public void Return<T>(T value) => Result = Context.Serializer.ToWholeBytes(value);
 
     public override string ToString() => $"{Type}/{Key}.{Source.Invocation.Method}";
 

@@ -17,6 +17,9 @@ internal sealed class TypeHistory(TypeShape own, IReadOnlyList<TypeShape> earlie
     public IEnumerable<MemberShape> Foreign =>
         All.SelectMany(type => type.Members).Where(member => own.Find(member.Name) is null);
 
+    /// <summary>Whether a later version stores a member that the type lacks.</summary>
+    public bool HasNewerMembers => later.SelectMany(type => type.Data).Any(member => own.Find(member.Name) is null);
+
     /// <summary>Finds the history of each class, struct and enum of a build that has one.</summary>
     /// <param name="build">The build.</param>
     /// <param name="versions">The recorded versions.</param>

@@ -47,6 +47,14 @@ internal sealed class Deployment(CompiledVersion first) : IAsyncDisposable
         return UnderLoadAsync(Cluster.Instances, Cluster.AddInstanceAsync);
     }
 
+    /// <summary>Replaces the only instance without load, so the versions can be those of another application.</summary>
+    public async Task ReplaceAsync(CompiledVersion version)
+    {
+        next = version;
+        await Cluster.AddInstanceAsync();
+        await Cluster.Instances[0].DrainAsync();
+    }
+
     /// <summary>Returns the cause.</summary>
     public async Task<string> RejectAsync(CompiledVersion version) =>
         (await Should.ThrowAsync<InvalidOperationException>(AddAsync(version))).Message;

@@ -20,17 +20,23 @@ internal sealed class ObjectOrigins
     /// values, so they are recorded only here. Null: the object occurs twice.</summary>
     private readonly Dictionary<object, Origin?> written = new(ReferenceEqualityComparer.Instance);
 
+    /// <summary>Whether this process has read any value with unknown members.</summary>
+    public static bool HasRead => hasRead;
+
+    /// <summary>Only the objects that were read in this scope have an origin. Null: all do.</summary>
+    public object? Scope { get; init; }
+
     /// <summary>Whether reading a value with unknown members has created this object.</summary>
     public static bool WasRead<T>(T value) => hasRead && value is not null && read.TryGetValue(value, out _);
 
     /// <summary>Records the objects that were just read from a stored value.</summary>
-    public static void NoteRead(WrittenPart value, StoredPart stored)
+    public static void NoteRead(WrittenPart value, StoredPart stored, object scope)
     {
         hasRead = true;
         Pair(value, stored, owner: null, (instance, origin) =>
         {
             // A constructor or setter has supplied an object that it also gives to others.
-            if (!read.TryAdd(instance, origin))
+            if (!read.TryAdd(instance, origin with { Scope = scope }))
                 read.AddOrUpdate(instance, new Origin(null, null, ""));
         });
     }
@@ -80,7 +86,7 @@ internal sealed class ObjectOrigins
             return null;
         if (written.TryGetValue(instance, out var origin))
             return origin;
-        return read.TryGetValue(instance, out origin) ? origin : null;
+        return read.TryGetValue(instance, out origin) && (Scope is null || origin.Scope == Scope) ? origin : null;
     }
 
     private static void Pair(WrittenPart value, StoredPart stored, StoredPart? owner, Action<object, Origin> record)
@@ -136,5 +142,9 @@ internal sealed class ObjectOrigins
     /// <param name="Part">What the object stands for; null for a string or a collection of scalars.</param>
     /// <param name="Owner">The object that it is a member of, if any.</param>
     /// <param name="Name">The name of that member.</param>
-    private sealed record Origin(StoredPart? Part, StoredPart? Owner, string Name);
+    private sealed record Origin(StoredPart? Part, StoredPart? Owner, string Name)
+    {
+        /// <summary>Decides what the enums and marks in its JSON mean.</summary>
+        public object? Scope { get; init; }
+    }
 }

@@ -87,11 +87,19 @@ internal sealed class ValueRewriter
         var hasChanged = false;
         for (var index = 0; index < Math.Min(parameters.Count, invocation.Arguments.Count); index++)
         {
-            if (parameters[index].Type is not { } type
-                || Rewrite(invocation.Arguments[index].Span, type, calls, invocation.LacksMarks) is not { } json)
+            if (parameters[index].Type is not { } type)
                 continue;
-            invocation.Arguments[index] = UnsafeByteOperations.UnsafeWrap(json);
-            hasChanged = true;
+            if (Rewrite(invocation.Arguments[index].Span, type, calls, invocation.LacksMarks) is { } json)
+            {
+                invocation.Arguments[index] = UnsafeByteOperations.UnsafeWrap(json);
+                hasChanged = true;
+            }
+
+            if (invocation.FindWhole(index) is { } whole && Rewrite(whole.Span, type, calls, false) is { } rewritten)
+            {
+                invocation.SetWhole(index, UnsafeByteOperations.UnsafeWrap(rewritten));
+                hasChanged = true;
+            }
         }
 
         invocation.LacksMarks &= !hasChanged;

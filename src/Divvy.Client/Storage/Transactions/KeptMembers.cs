@@ -44,7 +44,7 @@ internal static class KeptMembers
         }
 
         var written = ((JsonCallSerializer)options.Serializer).Describe(value);
-        var merged = Apply(merge, written, isUpdate: false, options);
+        var merged = Apply(merge, written, isUpdate: false, options.Codec);
         output.Write(options.Codec.Translate(merged, typeof(T), Translation.Write));
         if (MemberMerge.Following(written, merged) is { } next)
             merges.AddOrUpdate(holder, next);
@@ -58,6 +58,13 @@ internal static class KeptMembers
     {
         if (isUsed && from is not null && with is not null && merges.TryGetValue(from, out _))
             merges.TryAdd(with, new MemberMerge([]));
+    }
+
+    /// <summary>The next write of a holder looks for objects that it has received with unknown members.</summary>
+    public static void Expect(object holder)
+    {
+        isUsed = true;
+        merges.TryAdd(holder, new MemberMerge([]));
     }
 
     /// <summary>Lets a holder continue with the value of another one.</summary>
@@ -77,11 +84,11 @@ internal static class KeptMembers
     }
 
     /// <summary>Runs a merge, and reports its failure as one of the store.</summary>
-    public static byte[] Apply(MemberMerge merge, WrittenPart written, bool isUpdate, ShardStoreOptions options)
+    public static byte[] Apply(MemberMerge merge, WrittenPart written, bool isUpdate, ShapeCodec codec)
     {
         try
         {
-            return merge.Apply(written, isUpdate, options.Codec.HasHistory);
+            return merge.Apply(written, isUpdate, codec.HasHistory);
         }
         catch (InvalidDataException ambiguity)
         {

@@ -127,7 +127,7 @@ public sealed class ShardTransaction
             return null;
         var merge = new MemberMerge(withUnknown);
         var isUpdate = readWithUnknownMembers?.Contains(key) == true;
-        return KeptMembers.Apply(merge, serializer.Describe(value), isUpdate, options);
+        return KeptMembers.Apply(merge, serializer.Describe(value), isUpdate, options.Codec);
     }
 
     /// <summary>A name can come from a request, which must not forge an entity's message or delete its timer.</summary>

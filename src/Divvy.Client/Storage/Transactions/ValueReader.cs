@@ -24,7 +24,7 @@ internal static class ValueReader
         if (TryRead<T>(stored, options.Codec, out var value, out withUnknown, out var cause))
         {
             if (!withUnknown.IsEmpty)
-                ((JsonCallSerializer)options.Serializer).NoteRead<T>(value!, withUnknown);
+                ((JsonCallSerializer)options.Serializer).NoteRead<T>(value!, withUnknown, options.Codec.Scope);
             return value;
         }
         // Only an attempt shows whether another serializer can read a value.

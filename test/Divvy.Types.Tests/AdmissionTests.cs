@@ -139,8 +139,9 @@ public sealed class AdmissionTests
     {
         cluster.Deploy<Open<int>>();
         cluster.Deploy<Open<Load>>(Wrap);
+        var entry = cluster.RejectBeside<OpenWithExtra>(Wrap).Id;
 
-        cluster.RejectBeside<OpenWithExtra>(Wrap).Remedy.ShouldStartWith("First deploy a version that only removes [JsonExtensionData]");
+        cluster.RejectBeside<OpenWithExtra>(store => Wrap(store.AcceptChange(entry))).Remedy.ShouldStartWith("First deploy a version that only removes [JsonExtensionData]");
 
         static void Wrap(ShardStoreOptions store) => store.AddMigration<int, Load>(tons => new(tons));
     }
@@ -160,7 +161,7 @@ public sealed class AdmissionTests
     public void Revert_ToANullThatIsNotConverted_Fails()
     {
         cluster.Deploy<Open<string>>();
-        var version = cluster.Deploy<Open<Load>>(store => store.AddMigration<string?, Load>(text => new(text?.Length ?? 0), _ => null));
+        var version = cluster.Deploy<Open<Load>>(store => store.AddMigration<string, Load>(text => new(text?.Length ?? 0), _ => null!));
 
         Should.Throw<NotSupportedException>(() => version.Write(new() { Value = new(0) })).Message.ShouldContain("a null is not converted");
     }

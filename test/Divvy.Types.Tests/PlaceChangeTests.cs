@@ -44,6 +44,18 @@ public sealed class PlaceChangeTests
         Deploy(state).ShouldContain("the collection Hive.frames empties a member of the state");
     }
 
+    [Fact]
+    public void Collection_ThatTakesOverAMemberWithAComparer_IsRejected()
+    {
+        var state = new StoredPlace(PlaceKind.State, "Hive") { Type = typeof(Apiary) };
+        var items = new StoredPlace(PlaceKind.Items, "Hive", "stock") { Type = typeof(int), Format = "dictionary with String keys" };
+        Deploy(state).ShouldBeEmpty();
+
+        Deploy(state, items with { EmptiesMember = true })
+            .ShouldContain("The collection Hive.stock compares keys exactly, and may take over Apiary.stock, which has a comparer");
+        Deploy(state, items, items with { Name = "notes", Type = typeof(string), EmptiesMember = true }).ShouldBeEmpty();
+    }
+
     private static StoredPlace Method(params string[] parameters) =>
         new(PlaceKind.Arguments, "Hive", "Move") { Members = [.. parameters.Select(name => new StoredMember(name, typeof(int), false))] };
 
@@ -55,5 +67,12 @@ public sealed class PlaceChangeTests
         var verdict = ShapeAdmission.Decide(record, shapes.ApplicantOf(++sessions, "") with { LiveSessions = [] });
         record = verdict.Record;
         return string.Concat(ShapeChange.Describe(verdict.Changes));
+    }
+
+    public sealed class Apiary
+    {
+        public Dictionary<string, int> Stock { get; } = new(StringComparer.OrdinalIgnoreCase);
+
+        public SortedDictionary<string, string> Notes { get; } = new(StringComparer.Ordinal);
     }
 }

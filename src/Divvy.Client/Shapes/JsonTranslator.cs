@@ -103,7 +103,8 @@ internal sealed class JsonTranslator(TypeCatalog catalog, ShapeBinding binding)
             return run.Revert(part.Json, type);
         if (binding.Forms.RejectsNull(type.Name, part.Position))
             throw run.CannotRevert(type, "cannot be null");
-        return run.ConvertsNull(type) ? throw run.CannotRevert(type, "would change a null") : part.Json;
+        var changesNull = run.ConvertsNull(Shapes[type.WrittenAs], type);
+        return changesNull ? throw run.CannotRevert(type, "would change a null") : part.Json;
     }
 
     /// <summary>Reads a value of a type that has or had a migration.</summary>
@@ -126,11 +127,14 @@ internal sealed class JsonTranslator(TypeCatalog catalog, ShapeBinding binding)
             known = sources[key] = forms.SourcesOf(type, key.Position, key.Mark, Shapes.FormersOf(type));
         // Null stays null, unless only a source type can hold it, or its migration takes it.
         if (part.Json.ValueKind == JsonValueKind.Null && !type.IsNeverNull && !IsStruct(type))
-            return known is [{ IsNullable: true }] && new MigrationRun(catalog).ConvertsNull(type) ? known : [type];
+            return ConvertsNull(known, type) ? known : [type];
         if (known.Count == 0)
             throw new InvalidDataException($"It is a former {type.Text}, and this process lacks its migration.");
         return ShapeFit.Narrow(part.Json, known, Shapes);
     }
+
+    private bool ConvertsNull(List<TypeShape> sources, TypeShape type) =>
+        sources.Count > 0 && sources.TrueForAll(source => new MigrationRun(catalog).ConvertsNull(source, type));
 
     private bool IsStruct(TypeShape type) => type.Kind == TypeKind.Opaque && catalog.TypeOf(type)!.IsValueType;
 

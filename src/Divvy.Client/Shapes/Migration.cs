@@ -1,3 +1,4 @@
+using System.Reflection;
 using Divvy.Client.Calls;
 
 namespace Divvy.Client.Shapes;
@@ -15,10 +16,23 @@ internal sealed record Migration(
     Func<object?, object?> Convert,
     Func<object?, object?>? Revert)
 {
+    /// <summary>Whether the source type is declared as nullable, as <c>int?</c> and <c>string?</c> are.</summary>
+    public bool TakesNull { get; private init; }
+
     public static Migration Of<TOld, TNew>(Func<TOld, TNew> convert, Func<TNew, TOld>? revert) => new(
         typeof(TOld),
         typeof(TNew),
         static (serializer, bytes) => serializer.Read<TOld>(bytes),
         old => convert((TOld)old!),
-        revert is null ? null : value => revert((TNew)value!));
+        revert is null ? null : value => revert((TNew)value!))
+    {
+        TakesNull = Nullable.GetUnderlyingType(typeof(TOld)) is not null || HasNullableParameter(convert.Method),
+    };
+
+    /// <summary>A type argument loses its annotation, but the function's parameter has it too. A parameter of generic
+    /// code counts as nullable whatever its argument is, so it declares nothing.</summary>
+    private static bool HasNullableParameter(MethodInfo function) =>
+        function is { IsGenericMethod: false, DeclaringType.IsGenericType: false }
+        && function.GetParameters() is [.., var parameter]
+        && new NullabilityInfoContext().Create(parameter).WriteState == NullabilityState.Nullable;
 }

@@ -14,20 +14,8 @@ internal sealed class MigrationRun(TypeCatalog catalog)
     private JsonCallSerializer Serializer => (JsonCallSerializer)catalog.Serializer;
 
     /// <summary>Converts a value of a former type, through as many migrations as it needs.</summary>
-    public byte[] Convert(byte[] old, Type type, TypeShape target)
-    {
-        var value = Serializer.Read(old, type);
-        // The types are ordered by their distance from the target, so each step comes closer to it.
-        var targets = Shapes.FormersOf(target).Prepend(target).Select(catalog.TypeOf).ToList();
-        while (type != targets[0])
-        {
-            var step = catalog.Migrations.Where(one => one.From == type && targets.Contains(one.To))
-                .MinBy(one => targets.IndexOf(one.To))!;
-            value = step.Convert(value);
-            type = step.To;
-        }
-        return Serializer.ToJson(value, type);
-    }
+    public byte[] Convert(byte[] old, Type type, TypeShape target) =>
+        Serializer.ToJson(ConvertObject(Serializer.Read(old, type), type, target), catalog.TypeOf(target)!);
 
     /// <exception cref="NotSupportedException">The former type cannot hold the value.</exception>
     public JsonElement Revert(JsonElement json, TypeShape type)
@@ -35,7 +23,8 @@ internal sealed class MigrationRun(TypeCatalog catalog)
         var migration = catalog.Migrations.First(one => one.Revert is not null && one.To == catalog.TypeOf(type));
         var value = Serializer.Read(JsonMarshal.GetRawUtf8Value(json), migration.To);
         var old = Serializer.ToJson(migration.Revert!(value), migration.From);
-        if (old.AsSpan().SequenceEqual("null"u8) && !migration.To.IsValueType && !ConvertsNull(type))
+        var isNull = old.AsSpan().SequenceEqual("null"u8);
+        if (isNull && !migration.To.IsValueType && !ConvertsNull(Shapes[type.WrittenAs], type))
             throw CannotRevert(type, "would be null, and a null is not converted");
         var again = migration.Convert(Serializer.Read(old, migration.From));
         if (Serializer.Comparer.FindDifference(value, again) is not { } member)
@@ -43,13 +32,12 @@ internal sealed class MigrationRun(TypeCatalog catalog)
         throw CannotRevert(type, $"would change {(member is "" ? type.Text : member)}");
     }
 
-    /// <summary>Whether a migration from a nullable struct makes an object of a null.</summary>
-    public bool ConvertsNull(TypeShape type)
+    /// <summary>Whether the migrations from a former type make an object of a null.</summary>
+    public bool ConvertsNull(TypeShape source, TypeShape target)
     {
         try
         {
-            return catalog.Migrations.Any(one => one.To == catalog.TypeOf(type)
-                && Nullable.GetUnderlyingType(one.From) is not null && one.Convert(null) is not null);
+            return ConvertObject(null, catalog.TypeOf(source)!, target) is not null;
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
@@ -61,4 +49,19 @@ internal sealed class MigrationRun(TypeCatalog catalog)
     public NotSupportedException CannotRevert(TypeShape type, string cause) => new(
         $"{type.Text} is still stored as {Shapes[type.WrittenAs].Text}, which {cause}. When all instances have this"
         + " migration, remove its second function, so that the new type is stored.");
+
+    private object? ConvertObject(object? value, Type type, TypeShape target)
+    {
+        // The types are ordered by their distance from the target, so each step comes closer to it.
+        var targets = Shapes.FormersOf(target).Prepend(target).Select(catalog.TypeOf).ToList();
+        while (type != targets[0])
+        {
+            var step = catalog.Migrations.Where(one => one.From == type && targets.Contains(one.To))
+                .MinBy(one => targets.IndexOf(one.To))!;
+            if (value is not null || step.TakesNull || step.To.IsValueType)
+                value = step.Convert(value);
+            type = step.To;
+        }
+        return value;
+    }
 }

@@ -40,7 +40,7 @@ internal static class ReadingRules
         if (HasOptionOfText(property.PropertyType, owner.Options))
             yield return "rejects numbers that are written as text, such as NaN";
         if (FindComparer(property, owner) is { } comparer)
-            yield return $"compares its elements with {NameOf(comparer)}";
+            yield return $"{TypeShape.ComparesWith} {NameOf(comparer)}";
     }
 
     /// <summary>The rules of a type that is one number.</summary>

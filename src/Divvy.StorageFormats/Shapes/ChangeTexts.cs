@@ -33,7 +33,7 @@ internal static class ChangeTexts
         Place place, Difference difference, Difference? gained, bool wasMigrated = false, TypeShape? container = null)
     {
         var cause = CauseOf(difference, difference.Written, difference.Read);
-        var remedy = RemedyOf(difference, gained, container);
+        var remedy = RemedyOfAddition(difference) ?? RemedyOf(difference, gained, container);
         if (gained is not null)
         {
             cause += $", and {gained.Subject} has the new member '{gained.Member}'";
@@ -162,6 +162,10 @@ internal static class ChangeTexts
         { Kind: DifferenceKind.DropsMark } => "If the migration only adds members, and leaves the others as they are",
         { Kind: DifferenceKind.OtherSource } => "If that conversion is right for these values too",
         { Kind: DifferenceKind.MovedItems } => "If the older version only adds items, and never reads them",
+        { Kind: DifferenceKind.LostComparer } =>
+            "If the collection takes another member, or each key has only one spelling",
+        { Kind: DifferenceKind.TakenEntry } => "If no entry has that name, or its value is right for the member",
+        { Kind: DifferenceKind.UndeclaredField } => "If it is data that cannot have an attribute",
         { Kind: DifferenceKind.MovedBit } => "If no value combines several members",
         { Kind: DifferenceKind.OtherForm or DifferenceKind.GainedRule }
             or { Written.Kind: TypeKind.Opaque, Read.Kind: TypeKind.Opaque } => "If every value is read as before",
@@ -187,6 +191,13 @@ internal static class ChangeTexts
             DifferenceKind.GainedRule => $"{subject} now {difference.Details.Read}",
             DifferenceKind.ReusedName =>
                 $"{subject} has the new member '{member}', and would read what an earlier one of that name has stored",
+            DifferenceKind.LostComparer =>
+                $"the collection {subject} compares keys exactly, and may take over {member}, which has a comparer",
+            DifferenceKind.TakenEntry =>
+                $"{subject} has the new member '{member}', and would read it from the entries of [JsonExtensionData]",
+            DifferenceKind.UndeclaredField =>
+                $"{subject} has the new private field '{member.TrimStart('#')}', which an older version would keep"
+                + " while it changes the other members",
             DifferenceKind.ReusedPosition =>
                 $"'{member}' is new, and would get what was stored at its position as '{difference.Details.Written}'",
             DifferenceKind.OtherSource =>
@@ -230,6 +241,24 @@ internal static class ChangeTexts
         $"copy the former type as {type.Text}V1 and declare"
         + $" store.AddMigration<{type.Text}V1, {type.Text}>(convert, revert)";
 
+    /// <summary>Null: the difference is not something that the newer version has added.</summary>
+    private static string? RemedyOfAddition(Difference difference) => difference.Kind switch
+    {
+        DifferenceKind.ReusedName => "Give it another name.",
+        DifferenceKind.LostComparer =>
+            "Do not pass the member to GetDictionary. Copy its items yourself, with normalized keys.",
+        DifferenceKind.TakenEntry => "Keep it in the extension data, and read it in a property with [JsonIgnore].",
+        DifferenceKind.UndeclaredField =>
+            "If it is a cache, add [JsonIgnore]. If it is data, add"
+            + $" [JsonPropertyName(\"_{difference.Member.TrimStart('#')}\")].",
+        DifferenceKind.ReusedPosition => $"Keep '{difference.Details.Written}' before it.",
+        DifferenceKind.VaryingDefault => "Give it a constant default or none, and set it in a method.",
+        DifferenceKind.UnwritableDefault => "Make it nullable, or make it a property with an initializer.",
+        DifferenceKind.LostDefault =>
+            "If it has init, use set instead. Otherwise give the type a constructor without parameters.",
+        _ => null,
+    };
+
     private static string RemedyOf(Difference difference, Difference? gained, TypeShape? container)
     {
         var (kind, _, written, read, member) = difference;
@@ -240,6 +269,9 @@ internal static class ChangeTexts
         var wasScalar = written.Kind is TypeKind.Boolean or TypeKind.Number or TypeKind.Text;
         if (becomesObject && (wasScalar || difference.Owner is null))
             migrate = $"declare store.AddMigration<{written.Text}, {read.Text}>(convert, revert)";
+        // No migration of the type itself sees a converter that belongs to a member.
+        var isOfMember = read.Name.EndsWith(TypeShape.Converted, StringComparison.Ordinal)
+            || written.Name.EndsWith(TypeShape.Converted, StringComparison.Ordinal);
         var remove = $"If it was removed on purpose, add [RemovedMembers(\"{member}\")] to {read.Text}.";
         return kind switch
         {
@@ -254,18 +286,12 @@ internal static class ChangeTexts
             DifferenceKind.MigratedKey or DifferenceKind.OtherType when difference.IsOfKey =>
                 Sentence(difference.Owner is null ? migrate : $"give the member another name, {migrate}"),
             DifferenceKind.OtherForm when read.Kind == TypeKind.Names => "Keep the names with which it was stored.",
-            DifferenceKind.OtherForm =>
+            DifferenceKind.OtherForm when read.Kind == TypeKind.Opaque && !isOfMember =>
                 "Keep the former type and its converter, add a type with another name, and declare a migration.",
             DifferenceKind.GainedRule => "Undo that change.",
-            DifferenceKind.ReusedName => "Give it another name.",
-            DifferenceKind.ReusedPosition => $"Keep '{difference.Details.Written}' before it.",
             DifferenceKind.OtherSource => $"Declare a migration from {written.Text} too.",
-            DifferenceKind.VaryingDefault => "Give it a constant default or none, and set it in a method.",
-            DifferenceKind.UnwritableDefault => "Make it nullable, or make it a property with an initializer.",
             DifferenceKind.MergedElements => $"Restore it. {remove}",
             DifferenceKind.MovedBit => "Keep the number of each member.",
-            DifferenceKind.LostDefault =>
-                "If it has init, use set instead. Otherwise give the type a constructor without parameters.",
             DifferenceKind.LostMember when read.Rules.Contains(TypeShape.RejectsUnknown) && gained is null =>
                 $"The type {TypeShape.RejectsUnknown}, so restore it. {remove}",
             DifferenceKind.LostMember when read.Overwrites(member) && gained is not null =>
@@ -282,7 +308,9 @@ internal static class ChangeTexts
             DifferenceKind.LostName =>
                 $"If it was renamed, add [JsonStringEnumMemberName(\"{written.Find(member)!.Spelling}\")] to it."
                 + " Otherwise keep it, because stored values can have its name.",
-            DifferenceKind.LostDerived => $"Add [JsonDerivedType(typeof(...), \"{member}\")] to {read.Text}.",
+            DifferenceKind.LostDerived =>
+                $"Add [JsonDerivedType(typeof(...), \"{member}\")] to {read.Text}. To remove it, {Migrate(read)}."
+                + " The copy needs all former derived types.",
             DifferenceKind.GainedRequired => "Make it optional, with a default value.",
             DifferenceKind.LostParameter => "Keep it, with a default value.",
             _ when difference.IsOfFormat => "Copy the items into a collection with another name.",
@@ -294,7 +322,7 @@ internal static class ChangeTexts
             DifferenceKind.OtherNumber => "Keep the two enums apart, or migrate to a property with another name.",
             DifferenceKind.OtherZero => "Keep the enum's first member first.",
             _ when read is { Kind: TypeKind.Opaque, Form: not "" } => "Undo that change.",
-            _ when read.Kind == TypeKind.Opaque && !read.Name.EndsWith(TypeShape.Converted, StringComparison.Ordinal) =>
+            _ when read.Kind == TypeKind.Opaque && !isOfMember =>
                 $"Keep the former type, and declare store.AddMigration<{written.Text}, {read.Text}>(convert, revert).",
             _ when becomesObject && wasScalar => Sentence(migrate),
             _ => Sentence(difference.Owner is null ? migrate : $"give the member another name, {migrate}"),

@@ -97,4 +97,14 @@ internal enum DifferenceKind
 
     /// <summary>The writer moves the items of a member of the state to a collection that the reader lacks.</summary>
     MovedItems,
+
+    /// <summary>A collection takes over a member of the state that may have a comparer, and compares keys exactly.
+    /// </summary>
+    LostComparer,
+
+    /// <summary>A member is new, and stored extension data can have an entry with its name.</summary>
+    TakenEntry,
+
+    /// <summary>A private field is new, and nothing declares whether it is data or a cache.</summary>
+    UndeclaredField,
 }

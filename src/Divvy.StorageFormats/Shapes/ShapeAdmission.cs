@@ -217,12 +217,13 @@ internal sealed class ShapeAdmission
             return skips ? ChangePolicy.Skipping(ShapeComparison.Of(versions[last], versions[own])) : [];
         }
         var earlier = Lineage(last).Skip(1).Select(index => versions[index]);
-        var reused = ReusedNames.Find(versions[own], versions[last], earlier)
+        var unclear = ReusedNames.Find(versions[own], versions[last], earlier)
             .Concat(ReusedNames.FindPositions(versions[own], versions[last], versions))
-            .Concat(ReusedNames.FindElements(versions[own], versions[last], versions));
+            .Concat(ReusedNames.FindElements(versions[own], versions[last], versions))
+            .Concat(UnclearAdditions.Find(versions[last], versions[own]));
         return applicant.CheckDefault is { } check
-            ? reused.Concat(ChangePolicy.WrongDefaults(ShapeComparison.Of(versions[last], versions[own]), check))
-            : reused;
+            ? unclear.Concat(ChangePolicy.WrongDefaults(ShapeComparison.Of(versions[last], versions[own]), check))
+            : unclear;
     }
 
     /// <summary>A version, the one that it has replaced, and so on.</summary>

@@ -205,7 +205,7 @@ internal sealed class ShapeComparison
         if (read.Kind == TypeKind.Opaque || written.Kind == TypeKind.Opaque)
             return meant ?? ChooseByName(written, read, formers, isMigrating: declared.Formers.Count > 0);
         var chosen = ShapeFit.Choose(ShapeSample.Of(written, writer), read, reader);
-        if (meant is not null && chosen != read)
+        if (meant is not null && (chosen != read || written.HasDerivedBeyond(read)))
             return meant;
         if (meant is not null)
             at.Add(DifferenceKind.SkipsMigration, meant, read);
@@ -215,7 +215,13 @@ internal sealed class ShapeComparison
     /// <summary>Whether the writer would pass a value of the reader's type through a migration.</summary>
     private bool IsSourceOf(TypeShape written, TypeShape read) => usesMigrations
         && written is { Kind: TypeKind.Object, Formers.Count: > 0 } && read is { Kind: TypeKind.Object, WrittenAs: "" }
-        && ShapeFit.Choose(ShapeSample.Of(read, reader), written, writer) != written && !AreAlike(written, read);
+        && (ShapeFit.Choose(ShapeSample.Of(read, reader), written, writer) != written
+            || HasRemovedDerived(written, read))
+        && !AreAlike(written, read);
+
+    /// <summary>A sample has only one derived type, so it does not show that a migration has removed another.</summary>
+    private bool HasRemovedDerived(TypeShape written, TypeShape read) => read.HasDerivedBeyond(written)
+        && writer.FormersOf(written).Exists(former => AreAlike(former, read));
 
     /// <summary>A migration from plain JSON that the writer has had already was not written for its own values.
     /// </summary>

@@ -11,6 +11,7 @@ internal sealed partial class TypeShape
     public const string Converted = " with a converter";
     public const string RejectsNull = "cannot be null";
     public const string RejectsUnknown = "rejects unknown members";
+    public const string ComparesWith = "compares its elements with";
     public const string MergesEqual = "merges the elements that are equal";
     public const string MergesSorted = "merges the elements that are sorted alike";
 
@@ -52,6 +53,9 @@ internal sealed partial class TypeShape
     }
 
     public MemberShape? FindDerived(string name) => Derived.FirstOrDefault(derived => derived.Name == name);
+
+    /// <summary>Whether it has a derived type that another type lacks.</summary>
+    public bool HasDerivedBeyond(TypeShape other) => Derived.Any(derived => other.FindDerived(derived.Name) is null);
 
     /// <summary>The value of an object's discriminator; null: it has none.</summary>
     public string? DerivedNameOf(JsonElement json) =>

@@ -41,6 +41,10 @@ internal sealed class Rollout
         return true;
     }
 
+    /// <summary>The changes for which a build would be rejected after all others have stopped.</summary>
+    public IEnumerable<string> FindRejections(Build build) =>
+        ShapeChange.Describe(ShapeAdmission.Decide(record, build.Shapes.ApplicantOf(sessions + 1, "") with { LiveSessions = [] }).Changes);
+
     private bool TryAdmit(Build build, long[] live)
     {
         var verdict = ShapeAdmission.Decide(record, build.Shapes.ApplicantOf(sessions + 1, "") with { LiveSessions = live });

@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Text.RegularExpressions;
 using Divvy.Types.Tests.Generation;
 
 namespace Divvy.Types.Tests.Checking;
@@ -42,7 +43,7 @@ internal sealed class Search
     }
 
     private static IEnumerable<Design> DesignsOf(History history) =>
-        history.Remedy is { Version: var remedy } ? history.Versions.Append(remedy) : history.Versions;
+        history.Remedy is { Version: var remedy } ? [.. history.Versions, remedy] : [.. history.Versions, .. history.Advices.Select(one => one.Version)];
 
     private static string NameOf(int seed, int version) => $"Seed{seed}V{version + 1}";
 
@@ -75,6 +76,14 @@ internal sealed class Search
                 rollout.Faults.Add($"wrong advice: '{advice}' is rejected too: {rollout.Rejection}");
             else
                 deployed.Add(count);
+        }
+
+        foreach (var (index, (pattern, _)) in history.Advices.Index().Where(one => Regex.IsMatch(rejection ?? "", one.Item.Pattern)))
+        {
+            remedies++;
+            var withOtherAdvice = rejection!.Split('\n').Where(line => !Regex.IsMatch(line, pattern));
+            if (rollout.FindRejections(Start(count + index)).Except(withOtherAdvice).FirstOrDefault() is { } again)
+                rollout.Faults.Add($"wrong advice: '{pattern}' is rejected too: {again} It followed: {rejection}");
         }
 
         foreach (var index in deployed.SkipLast(1).Reverse())

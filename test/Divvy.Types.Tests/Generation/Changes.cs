@@ -1,3 +1,5 @@
+using System.Text.RegularExpressions;
+
 namespace Divvy.Types.Tests.Generation;
 
 /// <summary>Draws a state, and changes one thing about it.</summary>
@@ -17,6 +19,7 @@ internal sealed class Changes(Random random)
             changes.ReplaceLeaf, changes.ReplaceContainer, changes.ReplaceStyle, changes.ReplaceAttributes, changes.ReplaceOptions,
             changes.ReplaceInitializer, changes.ChangeEnum, changes.ChangeConverter, changes.ChangeComparer, changes.AddClamp,
             changes.RejectUnknown, changes.MigrateLeaf, changes.MigrateLeaf, changes.MigrateState, changes.ReuseName, changes.RenameBack,
+            changes.ChangeUnion, changes.RemoveDerived, changes.AddPrivateField, changes.TakeEntry,
         ];
         return random.Pick(all)();
     }
@@ -33,6 +36,10 @@ internal sealed class Changes(Random random)
         var member = first.DrawMember(random).As(leaf, random.Pick([.. containers.Where(one => one.Fits(leaf))])) with { Attributes = "" };
         return (Add(first.Redeclare(leaf), member), member);
     }
+
+    /// <summary>The advice to give the changed member another name, and to migrate the state.</summary>
+    private (string Pattern, Design Version) Renaming(Member changed) =>
+        ("another name, copy the former type as StateV1", Migrated(first, first.Replace(Some, changed with { Id = 20, Name = "Other" })));
 
     private History AddMember()
     {
@@ -76,7 +83,17 @@ internal sealed class Changes(Random random)
     {
         // Raw JSON reads anything, and has no meaning of its own to compare.
         var leaf = first.DrawLeaf(random) is { Type: not "JsonElement" } drawn ? drawn : Leaf.Long;
-        return new("a member gets another type", first, first.Replace(Some, Some.As(leaf, Some.Container.Fits(leaf) ? Some.Container : Container.None)));
+        var other = Some.As(leaf, Some.Container.Fits(leaf) ? Some.Container : Container.None);
+        var replaced = first.Replace(Some, other);
+        var converted = replaced with
+        {
+            Types = replaced.Members.Exists(one => one.Leaf.Type == Some.Leaf.Type) ? "" : Some.Leaf.Declaration,
+            Declarations = $"store.AddMigration<{Some.Leaf.Type}, {leaf.Type}>(old => {leaf.Values[0]});",
+        };
+        return new("a member gets another type", first, replaced)
+        {
+            Advices = [Renaming(other), ($@"AddMigration<\w+(?<!V1), {Regex.Escape(leaf.Type.Split('.')[^1])}>", converted)],
+        };
     }
 
     private History ReplaceContainer()
@@ -85,7 +102,8 @@ internal sealed class Changes(Random random)
         if (Some.Leaf.Type is "JsonElement")
             return ReplaceLeaf();
         var container = random.Pick([.. Container.All.Where(one => one.Fits(Some.Leaf))]);
-        return new("a member gets another collection", first, first.Replace(Some, Some.As(Some.Leaf, container) with { Attributes = "" }));
+        var other = Some.As(Some.Leaf, container) with { Attributes = "" };
+        return new("a member gets another collection", first, first.Replace(Some, other)) { Advices = [Renaming(other)] };
     }
 
     private History ReplaceStyle()
@@ -97,7 +115,8 @@ internal sealed class Changes(Random random)
     private History ReplaceAttributes()
     {
         var attributes = random.Pick([.. Design.MemberAttributes, "", "[JsonNumberHandling(JsonNumberHandling.WriteAsString)]"]);
-        return new("a member gets another attribute", first, first.Replace(Some, Some with { Attributes = attributes }));
+        var other = Some with { Attributes = attributes };
+        return new("a member gets another attribute", first, first.Replace(Some, other)) { Advices = [Renaming(other)] };
     }
 
     private History ReplaceOptions()
@@ -126,6 +145,47 @@ internal sealed class Changes(Random random)
     {
         var (design, _) = With(Leaf.Stamp(unit: 1), [.. Container.All]);
         return new("a type gets another converter", design, design.Redeclare(Leaf.Stamp(unit: 1000)));
+    }
+
+    private History ChangeUnion()
+    {
+        var (design, _) = With(Leaf.Union("Text"), [.. Container.All]);
+        return new("a case of a union renames its member", design, design.Redeclare(Leaf.Union("Label")));
+    }
+
+    private History RemoveDerived()
+    {
+        var (design, _) = With(Leaf.Tender("", hasCoin: true), [.. Container.All]);
+        // These options cannot read the number that the migration gives to a coin.
+        if (design.Options.EndsWith("WriteAsString", StringComparison.Ordinal))
+            design = design with { Options = "" };
+        var removed = design.Redeclare(Leaf.Tender("", hasCoin: false));
+        var revert = random.OneIn(2) ? ", now => new NoteV1(((Note)now).Amount)" : "";
+        var migrated = removed with
+        {
+            Types = Leaf.Tender("V1", hasCoin: true).Declaration,
+            Declarations = $"store.AddMigration<TenderV1, Tender>(old => new Note(old is NoteV1 note ? note.Amount : 1){revert});",
+        };
+        return new("a derived type is removed", design, removed) { Remedy = ("AddMigration<TenderV1, Tender>", migrated) };
+    }
+
+    private History AddPrivateField()
+    {
+        const string Field = "private int total; public int Count() => total++;";
+        var attribute = random.Pick(["[JsonIgnore]", "[JsonPropertyName(\"_total\")]"]);
+        return new("a private field is added", first, first with { Extras = Field })
+        {
+            Remedy = (attribute, first with { Extras = $"{attribute} {Field}" }),
+        };
+    }
+
+    private History TakeEntry()
+    {
+        const string Rest = "[JsonExtensionData] public Dictionary<string, JsonElement> Rest { get; set; }";
+        var member = first.DrawMember(random) with { IsNested = false };
+        var entry = $"[\"{StoredName(member, first)}\"] = JsonElement.Parse(\"[true]\")";
+        var open = first with { Extras = $"{Rest} = new() {{ {entry} }};" };
+        return new("an entry of extension data becomes a member", open, Add(first, member) with { Extras = Rest });
     }
 
     private History ChangeComparer()

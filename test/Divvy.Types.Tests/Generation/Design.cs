@@ -42,6 +42,12 @@ internal sealed record Design(ImmutableList<Member> Members)
     /// <summary>Those of the state's class and of its nested one.</summary>
     public string Attributes { get; init; } = "";
 
+    /// <summary>Further members of the state's class, which have no meaning of their own.</summary>
+    public string Extras { get; init; } = "";
+
+    /// <summary>Further types.</summary>
+    public string Types { get; init; } = "";
+
     /// <summary>Calls on the store's options, which are named <c>store</c>.</summary>
     public string Declarations { get; init; } = "";
 

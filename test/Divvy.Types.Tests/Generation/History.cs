@@ -13,4 +13,8 @@ internal sealed record History(string Change, params Design[] Versions)
 
     /// <summary>A text that a rejection of the last version must have, and the version that follows that advice.</summary>
     public (string Advice, Design Version)? Remedy { get; init; }
+
+    /// <summary>Patterns that a rejection of the last version can have, each with the version that follows that advice. Its conversion
+    /// keeps no meaning, so it must only be admitted.</summary>
+    public (string Pattern, Design Version)[] Advices { get; init; } = [];
 }

@@ -72,7 +72,27 @@ internal sealed record Leaf(string Type, bool IsStruct, params string[] Values)
         Enum("Open, Paid, HalfShipped", "[JsonConverter(typeof(JsonStringEnumConverter<Status>))]"),
         Stamp(unit: 1),
         Stamp(unit: 1000),
+        Union("Text"),
     ];
+
+    /// <summary>A union, whose second case has one member.</summary>
+    public static Leaf Union(string member) => new("Choice", true, "new Choice(new Code(\"Paris\"))", "new Choice(true)", "default(Choice)")
+    {
+        Declaration = $"public union Choice(bool, Code); public sealed record Code(string {member}) : IHasMeaning"
+            + $" {{ string IHasMeaning.Meaning => Meanings.Of({member}); }}",
+    };
+
+    /// <summary>A type with two derived types, of which the second means the same as a note of 1.</summary>
+    public static Leaf Tender(string suffix, bool hasCoin)
+    {
+        var (name, note, coin) = ($"Tender{suffix}", $"Note{suffix}", $"Coin{suffix}");
+        return new(name, false, $"({name})new {note}(1250)", hasCoin ? $"({name})new {coin}()" : $"({name})new {note}(1)", $"({name})null")
+        {
+            Declaration = $"[JsonDerivedType(typeof({note}), \"note\")] {(hasCoin ? $"[JsonDerivedType(typeof({coin}), \"coin\")]" : "")}"
+                + $" public abstract record {name} : IHasMeaning {{ string IHasMeaning.Meaning => Meanings.Of(this is {note} one ? one.Amount : 1); }}"
+                + $" public sealed record {note}(int Amount) : {name}; public sealed record {coin} : {name};",
+        };
+    }
 
     public static Leaf Enum(string members, string attributes = "") => new("Status", true, "Status.Paid", "Status.HalfShipped", "Status.Open")
     {

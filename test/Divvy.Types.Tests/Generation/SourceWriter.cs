@@ -22,7 +22,7 @@ internal sealed class SourceWriter(Design design, string name, Random random)
     {
         source.AppendLine($"namespace {name} {{");
         var leaves = design.Members.Concat(design.Former?.Members ?? []).Select(one => one.Leaf.Declaration);
-        source.AppendJoin('\n', leaves.Where(one => one is not "").Distinct()).AppendLine();
+        source.AppendJoin('\n', leaves.Where(one => one is not "").Distinct()).AppendLine(design.Types);
         WriteState(design, "", design.Former is null ? null : ("V1", design.Former));
         if (design.Former is { } former)
             WriteState(former, "V1", ("", design));
@@ -98,7 +98,7 @@ internal sealed class SourceWriter(Design design, string name, Random random)
         source.AppendLine($"{state.Attributes} public sealed class Inner{suffix} {{");
         source.AppendJoin('\n', state.Members.Where(one => one.IsNested).Select(Declare)).AppendLine("}");
         source.AppendLine($"{state.Attributes} public sealed class State{suffix} {{ public Inner{suffix} Inner {{ get; set; }} = new();");
-        source.AppendJoin('\n', state.Members.Where(one => !one.IsNested).Select(Declare)).AppendLine();
+        source.AppendJoin('\n', state.Members.Where(one => !one.IsNested).Select(Declare)).AppendLine(state.Extras);
         foreach (var member in state.Members)
         {
             var owner = member.IsNested ? "Inner." : "";

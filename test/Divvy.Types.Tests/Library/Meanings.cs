@@ -21,6 +21,7 @@ public static class Meanings
         DateTimeOffset time => $"'{JsonSerializer.SerializeToElement(time)}'",
         decimal number => number.ToString("0.############################", CultureInfo.InvariantCulture),
         JsonElement json => json.ValueKind == JsonValueKind.Undefined ? "unset" : json.GetRawText(),
+        IUnion union => Of(union.Value),
         ITuple tuple => $"({string.Join(", ", Enumerable.Range(0, tuple.Length).Select(index => Of(tuple[index])))})",
         IEnumerable many => OfElements(many),
         IFormattable other => other.ToString(null, CultureInfo.InvariantCulture),

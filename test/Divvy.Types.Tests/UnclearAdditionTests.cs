@@ -1,0 +1,98 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Divvy.Client.Storage;
+using Divvy.StorageFormats.Shapes;
+
+namespace Divvy.Types.Tests;
+
+/// <summary>Additions that only the application can call harmless, and the remedies that their rejections name.</summary>
+public sealed class UnclearAdditionTests
+{
+    private readonly Cluster cluster = new();
+
+    [Fact]
+    public void PrivateField_ThatIsNew_MustBeDeclaredAsACacheOrAsData()
+    {
+        var stored = cluster.Deploy<Basket>().Write(new() { Prices = [2, 3] });
+
+        var rejection = cluster.Reject<WithCache>();
+
+        rejection.Cause.ShouldContain("the new private field 'total'");
+        rejection.Remedy.ShouldStartWith("""If it is a cache, add [JsonIgnore]. If it is data, add [JsonPropertyName("_total")].""");
+        cluster.Deploy<WithIgnoredCache>().Read(stored).Total().ShouldBe(5);
+        cluster.Deploy<WithNamedField>().Read(stored).Total().ShouldBe(5);
+    }
+
+    [Fact]
+    public void PrivateField_ThatIsNew_CanBeAccepted()
+    {
+        cluster.Deploy<Basket>();
+
+        cluster.Deploy<WithCache>(Accept(cluster.Reject<WithCache>()));
+    }
+
+    [Fact]
+    public void PrivateField_BehindAStoredProperty_NeedsNoDeclaration()
+    {
+        var stored = cluster.Deploy<Basket>().Write(new());
+
+        cluster.Deploy<WithNote>().Read(stored).Note.ShouldBe("none");
+    }
+
+    [Fact]
+    public void Member_ThatAnEntryOfExtensionDataCouldBecome_MustBeAccepted()
+    {
+        var stored = cluster.Deploy<Open>().Write(new() { Rest = new() { ["color"] = JsonElement.Parse("7") } });
+
+        var rejection = cluster.Reject<OpenWithColor>();
+
+        rejection.Cause.ShouldContain("the new member 'color', and would read it from the entries of [JsonExtensionData]");
+        cluster.Deploy<OpenWithColor>(Accept(rejection)).Read(stored).Color.ShouldBe(7);
+    }
+
+    private static Action<ShardStoreOptions> Accept(ShapeChange change) => store => store.AcceptChange(change.Id);
+
+    public class Basket
+    {
+        public List<int> Prices { get; set; } = [];
+    }
+
+    public sealed class WithCache : Basket
+    {
+        private int? total;
+
+        public int Total() => total ??= Prices.Sum();
+    }
+
+    public sealed class WithIgnoredCache : Basket
+    {
+        [JsonIgnore]
+        private int? total;
+
+        public int Total() => total ??= Prices.Sum();
+    }
+
+    public sealed class WithNamedField : Basket
+    {
+        [JsonPropertyName("_total")]
+        private int? total;
+
+        public int Total() => total ??= Prices.Sum();
+    }
+
+    public sealed class WithNote : Basket
+    {
+        public string Note { get => field ?? "none"; set; }
+    }
+
+    public class Open
+    {
+        [JsonExtensionData]
+        public Dictionary<string, JsonElement>? Rest { get; set; }
+    }
+
+    public sealed class OpenWithColor : Open
+    {
+        public int Color { get; set; }
+    }
+}

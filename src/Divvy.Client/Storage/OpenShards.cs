@@ -95,6 +95,9 @@ internal sealed class OpenShards : IShardServices, IDisposable
     /// <inheritdoc cref="ShardHost.IsPauseFresh"/>
     public bool IsPauseFresh => host?.IsPauseFresh == true;
 
+    /// <inheritdoc cref="OpenShard.StoreEra"/>
+    public long StoreEra => Client.IsDatabase ? 0 : StoreEras.Of(host?.EventFloor ?? 0);
+
     /// <summary>Whether every write so far has ended.</summary>
     public bool IsIdle => Array.TrueForAll(all, shard => shard.Written.IsCompleted);
 
@@ -105,6 +108,9 @@ internal sealed class OpenShards : IShardServices, IDisposable
 
     public static ShardStoreException NotOwner() =>
         new(ShardStoreFailure.NotOwner, "This instance does not own the shard.");
+
+    /// <summary>Whether the database or store may have gone back since an era.</summary>
+    public bool HasEnded(long era) => Client.Guard?.HasEnded(era) ?? StoreEras.HasEnded(era, host?.EventFloor ?? 0);
 
     /// <summary>Connects the store to its host, before that starts. The task ends when the host has stopped.</summary>
     /// <param name="owner">The host.</param>

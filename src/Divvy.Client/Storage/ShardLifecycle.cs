@@ -70,7 +70,8 @@ internal sealed class ShardLifecycle(OpenShards shards, ServerEngine servers)
     /// <param name="cancellation">Cancels the load.</param>
     public async Task<OpenShard> LoadAsync(ShardContext shard, ShardArrival? arrival, CancellationToken cancellation)
     {
-        // It is read first, so that no value of an earlier era counts as one of this era.
+        // These are read first, so that no value of an earlier era counts as one of this era.
+        var storeEra = shards.StoreEra;
         var tenancy = await AwaitTenancyAsync(shard, cancellation).ConfigureAwait(false);
         await AdmitAsync(shard, cancellation).ConfigureAwait(false);
         // The former owner may have written by a later record.
@@ -95,7 +96,7 @@ internal sealed class ShardLifecycle(OpenShards shards, ServerEngine servers)
         await refresh.ConfigureAwait(false);
         // Only entities make the values of one shard depend on those of another.
         var bound = shards.CreateWorker is null ? Tenancy.BeforeLeases : tenancy;
-        var open = new OpenShard(shard, values, claimed.Sequence, bound, shards);
+        var open = new OpenShard(shard, values, claimed.Sequence, bound, shards) { StoreEra = storeEra };
         open.Worker = shards.CreateWorker?.Invoke(open);
         shards.Add(open, cancellation);
         open.Worker?.Start();

@@ -106,7 +106,7 @@ internal sealed class EntityContext
     /// <summary>Differs for each owner that a shard has had, also across an import into another cluster, for each
     /// era of its database, and each time that one owner loads it.</summary>
     public ulong OwnershipOf(OpenShard shard) =>
-        KeyHash.Of(Cluster() ?? "") + (ulong)shard.Shard.Generation.Value + (ulong)shard.Era
+        KeyHash.Of(Cluster() ?? "") + (ulong)shard.Shard.Generation.Value + (ulong)shard.Claim.Tenancy.Era
         + ulong.RotateLeft((ulong)shard.ClaimSequence, 32);
 
     /// <summary>Serializes an entity's state; null: it has none.</summary>

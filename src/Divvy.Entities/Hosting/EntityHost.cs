@@ -60,7 +60,7 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
             if (request.Shapes != 0)
                 await shards.Shapes.CatchUpAsync(request.Shapes, cancellationToken).ConfigureAwait(false);
             var caller = new TurnCaller(shard, cancellationToken);
-            if (shards.Client.Guard?.HasEnded(request.Era) == true)
+            if (shards.HasEnded(request.Era))
             {
                 reply = EntityReply.OfEndedEra();
             }
@@ -129,7 +129,7 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
             return open;
         throw new ShardStoreException(
             ShardStoreFailure.Unavailable,
-            $"{open.Shard} and its caller use different database servers, as they do briefly after a failover.");
+            $"{open.Shard} and its caller use different copies of the data, as they do briefly after a failover.");
     }
 
     private ValueTask<EntityReply> HandleOtherAsync(Shard shard, EntityRequest request, TurnCaller caller)

@@ -54,7 +54,7 @@ internal sealed partial class EntityReply : IProtocolMessage
     public static EntityReply OfEndedEra() => new()
     {
         Outcome = Outcome.Unavailable,
-        Error = "The database has restarted or failed over during the request.",
+        Error = "The database has restarted or failed over during the request, or the store was restored.",
         HasEraEnded = true,
     };
 

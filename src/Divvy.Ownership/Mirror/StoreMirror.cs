@@ -48,6 +48,7 @@ public sealed class StoreMirror
     private volatile StoreSnapshot current = StoreSnapshot.Empty;
     private volatile bool wentBack;
     private bool failing;
+    private LastWrite? lastWrite;
 
     /// <summary>The last change that the watch has delivered since everything was read.</summary>
     private WatchEvent? last;
@@ -64,6 +65,9 @@ public sealed class StoreMirror
     }
 
     public StoreSnapshot Current => current;
+
+    /// <summary>Null: this server has written no values as keys, or their stamp was deleted.</summary>
+    internal LastWrite? LastWrite => Volatile.Read(ref lastWrite);
 
     /// <summary>The store was read at least once.</summary>
     public bool IsSynced => current.Revision != Revision.None;
@@ -150,6 +154,18 @@ public sealed class StoreMirror
         }
     }
 
+    internal void NoteWrite(LastWrite write)
+    {
+        lock (gate)
+            lastWrite = lastWrite?.Revision > write.Revision ? lastWrite : write;
+    }
+
+    internal void ForgetWrite(LastWrite write)
+    {
+        lock (gate)
+            lastWrite = lastWrite == write ? null : lastWrite;
+    }
+
     /// <summary>False: the store has gone back.</summary>
     private async Task<bool> TryReadEverythingAsync(CancellationToken cancellationToken)
     {
@@ -200,8 +216,16 @@ public sealed class StoreMirror
     }
 
     /// <summary>Null: there is no such change, or the store has compacted it.</summary>
-    private async Task<bool?> HasLastChangeAsync(CancellationToken cancellationToken) =>
-        last is null ? null : await HistoryCheck.HasAsync(store, last, cancellationToken).ConfigureAwait(false);
+    private async Task<bool?> HasLastChangeAsync(CancellationToken cancellationToken)
+    {
+        if (LastWrite is { } write)
+        {
+            var read = await store.GetAsync(EtcdRange.Key(write.Key), null, cancellationToken).ConfigureAwait(false);
+            if (write.IsLost(read.First, read.Revision))
+                return false;
+        }
+        return last is null ? null : await HistoryCheck.HasAsync(store, last, cancellationToken).ConfigureAwait(false);
+    }
 
     /// <summary>Another server may have replaced the mark of the restore with a higher floor already.</summary>
     private async Task WatchForRaiseAsync(CancellationToken cancellationToken)

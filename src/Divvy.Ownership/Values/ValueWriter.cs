@@ -6,6 +6,7 @@ using Divvy.Coordination.Mirror;
 using Divvy.Core.Assignment;
 using Divvy.Core.Identity;
 using Divvy.Core.Keys;
+using Divvy.Ownership.Mirror;
 using Divvy.Rpc;
 using Divvy.Rpc.Sharding;
 using static Divvy.Ownership.Values.ValueService;
@@ -19,7 +20,10 @@ namespace Divvy.Ownership.Values;
 /// <para>A batch is first written with the record from this server's mirror: as a command of the value table, or else
 /// in a transaction that it shares with other shards. Claims, and batches whose conditions have failed, use a
 /// transaction that also reads the reason. The parent of a split or merge has no record, and is fenced by
-/// <see cref="ParentFence"/>. Nothing is retried here: that is up to the owner.</para></remarks>
+/// <see cref="ParentFence"/>. Nothing is retried here: that is up to the owner.</para>
+/// <para>A restored store has the former records again, so those conditions hold there for an owner whose memory is
+/// ahead of it. So a transaction also needs the server's <see cref="LastWrite"/>, and nothing is written from when a
+/// restore is known until the generations are raised (D7).</para></remarks>
 internal sealed class ValueWriter(
     IEtcdClient store,
     StoreLayout layout,
@@ -33,9 +37,13 @@ internal sealed class ValueWriter(
     private readonly JointWrites joint = new(store, options.WriteDirectly);
     private readonly ParentFence parents = new(layout, mirror);
 
+    private bool IsRestored => mirror.StoreWentBack || mirror.Current.Cluster.Restore is not null;
+
     public async ValueTask<WriteValuesResponse> WriteAsync(WriteValuesRequest request, RpcServerContext context)
     {
         var setsValues = Validate(request);
+        if (IsRestored)
+            throw Restored();
         if (setsValues && options.HasRoomForValues is { } hasRoom
             && !await hasRoom().ConfigureAwait(false) && !FitsFullStore(request))
             throw FullStoreStatus.Create("delete values, or give the members of the store more memory or quota.");
@@ -62,7 +70,7 @@ internal sealed class ValueWriter(
     {
         try
         {
-            if (options.HasRoomForValues is { } hasRoom && !await hasRoom().ConfigureAwait(false))
+            if (IsRestored || (options.HasRoomForValues is { } hasRoom && !await hasRoom().ConfigureAwait(false)))
                 return false;
             var known = FindRecord(batch.Namespace, batch.Shard);
             if (known.Record?.Generation.Value != batch.Generation || tables.Find(batch.Namespace) is not { } table)
@@ -78,6 +86,9 @@ internal sealed class ValueWriter(
             throw new RpcException(RpcStatusCode.Unknown, failure.Message, inner: failure);
         }
     }
+
+    private static RpcException Restored() => new(
+        RpcStatusCode.Unavailable, "the store was restored, and takes no values until its generations are raised");
 
     /// <summary>Returns whether the request sets any value.</summary>
     private static bool Validate(WriteValuesRequest request)
@@ -106,7 +117,7 @@ internal sealed class ValueWriter(
             return default;
         return write.Table is { } table
             ? table.TryWriteAsync(ValueCodec.BatchOf(request), known)
-            : new(joint.TryAsync(TransactionOf(write, known, isFirst: false), write.Bytes));
+            : new(joint.TryAsync(TransactionOf(write, known, isFirst: false, mirror.LastWrite), write.Bytes));
     }
 
     /// <summary>Writes under the mirror's record, or else under the one that the store has.</summary>
@@ -125,14 +136,16 @@ internal sealed class ValueWriter(
     {
         var request = write.Request;
         var shard = new ShardId(request.Shard);
+        var earlier = mirror.LastWrite;
         EtcdOp[] look =
         [
             EtcdOp.Get(layout.Shard(request.Namespace, shard)),
             EtcdOp.Get(layout.StampPrefix(request.Namespace) + shard),
             EtcdOp.Get(layout.DatabaseMark(request.Namespace)),
+            .. earlier is null ? (EtcdOp[])[] : [EtcdOp.Get(earlier.Key)],
         ];
         var writes = IsOwner(request, known.Record);
-        var txn = writes ? TransactionOf(write, known, isFirst).Else(look) : EtcdTxn.If().Then(look);
+        var txn = writes ? TransactionOf(write, known, isFirst, earlier).Else(look) : EtcdTxn.If().Then(look);
         var result = await store.TxnAsync(txn, cancellationToken).ConfigureAwait(false);
         if (writes && result.Succeeded)
         {
@@ -141,6 +154,8 @@ internal sealed class ValueWriter(
             return new(new() { Previous = previous is { } former ? ValueCodec.ReadStamp(former.Value.Span) : null });
         }
 
+        if (earlier is not null)
+            Verify(earlier, result.Range(3).First, result.Revision);
         if (result.Range(2).First is not null)
             throw EngineSwitch.HasDatabase(request.Namespace);
         var last = result.Range(1).First;
@@ -153,9 +168,18 @@ internal sealed class ValueWriter(
         return new(null, new(record, new Revision(stored.ModRevision)), IsFirst: last is null);
     }
 
+    /// <exception cref="RpcException">The store has lost the write.</exception>
+    private void Verify(LastWrite earlier, Kv? found, long revision)
+    {
+        if (earlier.IsLost(found, revision))
+            throw Restored();
+        if (found is null)
+            mirror.ForgetWrite(earlier);
+    }
+
     /// <summary>A claim has no changes, and reads the former stamp. The first write of a shard fences its parents.
     /// </summary>
-    private EtcdTxn TransactionOf(Write write, VersionedShard known, bool isFirst)
+    private EtcdTxn TransactionOf(Write write, VersionedShard known, bool isFirst, LastWrite? earlier)
     {
         var request = write.Request;
         var stamp = write.Stamp;
@@ -165,8 +189,9 @@ internal sealed class ValueWriter(
         EtcdCompare[] isNext = isFirst
             ? [EtcdCompare.Missing(stampKey), EtcdCompare.Missing(layout.DatabaseMark(request.Namespace))]
             : [EtcdCompare.Value(stampKey).Less(stamp)];
+        EtcdCompare[] isSameHistory = earlier is null ? [] : [earlier.IsKept];
         var txn = EtcdTxn
-            .If([EtcdCompare.ModRevision(recordKey).Equal(known.Revision.Value), .. isNext])
+            .If([EtcdCompare.ModRevision(recordKey).Equal(known.Revision.Value), .. isNext, .. isSameHistory])
             .Then(request.Changes.Count > 0
                 ? [EtcdOp.PutShared(stampKey, stamp), .. ChangesOf(request, known.Record.Range)]
                 : [EtcdOp.Get(stampKey), EtcdOp.Put(stampKey, stamp)]);
@@ -177,9 +202,13 @@ internal sealed class ValueWriter(
     private void NoteStored(Write write, long revision)
     {
         if (write.Table is not null)
+        {
             history.Wrote(1, ValueCodec.StampBytes, revision);
-        else
-            history.Wrote(write.Request.Changes.Count + 1, write.Bytes, revision);
+            return;
+        }
+
+        history.Wrote(write.Request.Changes.Count + 1, write.Bytes, revision);
+        mirror.NoteWrite(new(layout.StampPrefix(write.Request.Namespace) + write.Request.Shard, revision));
     }
 
     /// <summary>Writes for a shard that has no record at a revision.</summary>

@@ -4,6 +4,7 @@ using Divvy.Client.Servers;
 using Divvy.Client.Storage;
 using Divvy.Coordination;
 using Divvy.Coordination.Layout;
+using Divvy.Coordination.Mirror;
 using Divvy.Core.Assignment;
 using Divvy.Core.Identity;
 using Divvy.Core.Keys;
@@ -47,6 +48,8 @@ internal sealed class StoreBench : IAsyncDisposable
     public EtcdClient Etcd { get; }
 
     public IRpcChannel Server { get; }
+
+    public StoreMirror Mirror => server.Mirror;
 
     public long CompactedRevision => store.Snapshot().CompactedRevision;
 

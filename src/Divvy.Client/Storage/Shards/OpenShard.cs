@@ -43,8 +43,11 @@ internal sealed class OpenShard
     /// <summary>Tells apart the times that this instance has loaded the shard in one generation.</summary>
     public long ClaimSequence { get; }
 
-    /// <summary>The only <see cref="Tenancy.Era"/> in which it can write; 0: it is bound to none.</summary>
-    public long Era => Claim.Tenancy.Era;
+    /// <summary>The only era of its database or store in which it can write; 0: it is bound to none.</summary>
+    public long Era => StoreEra != 0 ? StoreEra : Claim.Tenancy.Era;
+
+    /// <summary>One of <see cref="StoreEras"/>; 0: its values are in a database.</summary>
+    public long StoreEra { get; init; }
 
     /// <summary>The stamp of the last write that was acknowledged, or of the claim.</summary>
     public WriteStamp Acknowledged => new(Claim.Generation.Value, committer.Sequence);

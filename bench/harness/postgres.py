@@ -30,6 +30,23 @@ class Postgres(contextlib.AbstractContextManager):
     def crash(self):
         self.run("pg_ctl", "stop", "-m", "immediate")
 
+    def stop(self):
+        """A replica has received every commit afterwards."""
+        self.run("pg_ctl", "stop", "-m", "fast")
+
+    def follow(self, primary):
+        """Replaces its data, and becomes a replica."""
+        if os.path.exists(f"{self.directory}/postmaster.pid"):
+            self.crash()
+        for entry in pathlib.Path(self.directory).iterdir():
+            shutil.rmtree(entry) if entry.is_dir() else entry.unlink()
+        source = f"host=127.0.0.1 port={primary.port} user=postgres options='-c client_min_messages=error'"
+        self.run("pg_basebackup", "--dbname", source, "--write-recovery-conf", "--checkpoint=fast", "--no-sync")
+        self.start()
+
+    def promote(self):
+        self.run("pg_ctl", "promote")
+
     def pids(self):
         main = int(pathlib.Path(self.directory, "postmaster.pid").read_text().split()[0])
         return [main, *map(int, run("pgrep", "-P", main).split())]

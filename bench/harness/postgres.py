@@ -40,7 +40,7 @@ class Postgres(contextlib.AbstractContextManager):
             self.crash()
         for entry in pathlib.Path(self.directory).iterdir():
             shutil.rmtree(entry) if entry.is_dir() else entry.unlink()
-        source = f"host=127.0.0.1 port={primary.port} user=postgres options='-c client_min_messages=error'"
+        source = f"host=127.0.0.1 port={primary.port} user=postgres"
         self.run("pg_basebackup", "--dbname", source, "--write-recovery-conf", "--checkpoint=fast", "--no-sync")
         self.start()
 

@@ -14,6 +14,8 @@ builder.Services.AddHealthChecks().AddShardHost(failureStatus: HealthStatus.Unhe
 var app = builder.Build();
 app.MapHealthChecks("/ready", new()
 {
+    // An instance whose database is down is only degraded, because it still serves reads.
+    ResultStatusCodes = { [HealthStatus.Degraded] = StatusCodes.Status503ServiceUnavailable },
     ResponseWriter = (context, report) => context.Response.WriteAsync(string.Concat(report.Entries.Values.Select(one => one.Description))),
 });
 app.MapPost("/deposit/{id}", (string id, int amount, string key, EntityClient entities) =>

@@ -1,5 +1,5 @@
 """Three nodes with the embedded store."""
-import shutil
+import shutil, time
 from bank import Bank, Finding, step
 
 ANOTHER_CLUSTER = "(?i)another cluster|other cluster|was removed|restored"
@@ -22,10 +22,16 @@ class OnDisks(Bank):
         return self.disk_of(node).rename(self.directory / f"{node.name}-before-{len(self.history)}")
 
     def join_others(self, first):
-        self.start(first)
-        self.wait_until_ready()
-        for node in self.nodes:
-            if node is not first:
+        others = [node for node in self.nodes if node is not first]
+        if self.chooses("the empty nodes start first"):
+            for node in others:
+                self.start(node, **{"Divvy:Node:BootstrapExpect": len(self.nodes)})
+            time.sleep(self.random.uniform(0, 8))
+            self.start(first)
+        else:
+            self.start(first)
+            self.wait_until_ready()
+            for node in others:
                 self.start(node)
         self.resume()
 

@@ -28,6 +28,38 @@ public sealed class MigratedFormTests
     }
 
     [Fact]
+    public void Null_StaysNull_IfOnlyANamedMethodTakesIt()
+    {
+        var stored = cluster.Deploy<Holder<string?>>().Write(new(null));
+
+        cluster.Deploy<Holder<Email?>>(store => store.AddMigration<string, Email>(Parse)).Read(stored).Value.ShouldBeNull();
+
+        static Email Parse(string? text) => new(text ?? "");
+    }
+
+    [Fact]
+    public void Null_StaysNull_InAChainThroughAStruct()
+    {
+        var stored = cluster.Deploy<Holder<string?>>().Write(new(null));
+
+        var version = cluster.Deploy<Holder<Email?>>(store => store
+            .AddMigration<string, Mailbox>(old => new(old))
+            .AddMigration<Mailbox, Email>(old => new(old.Name)));
+
+        version.Read(stored).Value.ShouldBeNull();
+    }
+
+    [Fact]
+    public void Null_IsConverted_InAGenericMethodThatNamesTheNullableType()
+    {
+        var stored = cluster.Deploy<Holder<string?>>().Write(new(null));
+
+        cluster.Deploy<Holder<Email?>>(Declare<int>).Read(stored).Value.ShouldBe(new(nameof(Int32)));
+
+        static void Declare<T>(ShardStoreOptions store) => store.AddMigration<string?, Email>(old => new(old ?? typeof(T).Name));
+    }
+
+    [Fact]
     public void Null_StaysNull_InAMigrationOfGenericCode()
     {
         var stored = cluster.Deploy<Holder<string?>>().Write(new(null));
@@ -81,6 +113,8 @@ public sealed class MigratedFormTests
     public sealed record Wrapped<T>(T Inner);
 
     public sealed record Email(string Address);
+
+    public readonly record struct Mailbox(string Name);
 
     public sealed record Contact(int Addresses);
 

@@ -32,7 +32,7 @@ public sealed class UnclearAdditionTests
     }
 
     [Fact]
-    public void PrivateField_BehindAStoredProperty_NeedsNoDeclaration()
+    public void PrivateField_BehindAStoredPropertyOrForALock_NeedsNoDeclaration()
     {
         var stored = cluster.Deploy<Basket>().Write(new());
 
@@ -46,8 +46,17 @@ public sealed class UnclearAdditionTests
 
         var rejection = cluster.Reject<OpenWithColor>();
 
-        rejection.Cause.ShouldContain("the new member 'color', and would read it from the entries of [JsonExtensionData]");
+        rejection.Cause.ShouldContain("the new member 'color', which would replace such an entry of [JsonExtensionData]");
         cluster.Deploy<OpenWithColor>(Accept(rejection)).Read(stored).Color.ShouldBe(7);
+    }
+
+    [Fact]
+    public void Property_ThatWouldEraseAnEntryOfExtensionData_IsRejected()
+    {
+        cluster.Deploy<Open>();
+
+        cluster.Reject<OpenWithComputed>().Cause.ShouldContain("the new member 'color'");
+        cluster.Reject<OpenWithIgnored>().Cause.ShouldContain("the new member 'color'");
     }
 
     private static Action<ShardStoreOptions> Accept(ShapeChange change) => store => store.AcceptChange(change.Id);
@@ -82,13 +91,28 @@ public sealed class UnclearAdditionTests
 
     public sealed class WithNote : Basket
     {
+        private readonly object gate = new();
+
         public string Note { get => field ?? "none"; set; }
+
+        public bool IsLocked() => Monitor.IsEntered(gate);
     }
 
     public class Open
     {
         [JsonExtensionData]
         public Dictionary<string, JsonElement>? Rest { get; set; }
+    }
+
+    public sealed class OpenWithComputed : Open
+    {
+        public int? Color => Rest?.Count;
+    }
+
+    public sealed class OpenWithIgnored : Open
+    {
+        [JsonIgnore]
+        public int Color { get; set; }
     }
 
     public sealed class OpenWithColor : Open

@@ -100,12 +100,14 @@ public sealed class JsonCallSerializer : IShardCallSerializer
         IsChecked && !typeof(T).IsPrimitive && SchemaCheck.HasMembers(options.GetTypeInfo(typeof(T)));
 
     /// <summary>Serializes a value, and relates each of its objects to its JSON.</summary>
-    internal WrittenPart Describe<T>(T value)
+    /// <param name="value">The value.</param>
+    /// <param name="runsQueries">False: a query is not run a second time to find its objects.</param>
+    internal WrittenPart Describe<T>(T value, bool runsQueries = true)
     {
         var output = new ArrayBufferWriter<byte>();
         Write(output, value);
         var json = MemberMerge.Parse(output.WrittenSpan);
-        return new WrittenPart("", value, json, JsonShape.Of(json, typeof(T), options));
+        return new WrittenPart("", value, json, JsonShape.Of(json, typeof(T), options), runsQueries);
     }
 
     /// <summary>Records what the objects of a value were read from, so that its unknown members can follow them.

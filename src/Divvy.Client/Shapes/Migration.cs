@@ -29,10 +29,11 @@ internal sealed record Migration(
         TakesNull = Nullable.GetUnderlyingType(typeof(TOld)) is not null || HasNullableParameter(convert.Method),
     };
 
-    /// <summary>A type argument loses its annotation, but the function's parameter has it too. A parameter of generic
-    /// code counts as nullable whatever its argument is, so it declares nothing.</summary>
+    /// <summary>A type argument loses its annotation, but the parameter of a lambda has the same one. That of a named
+    /// method need not, and a type parameter counts as nullable whatever its argument is.</summary>
     private static bool HasNullableParameter(MethodInfo function) =>
-        function is { IsGenericMethod: false, DeclaringType.IsGenericType: false }
-        && function.GetParameters() is [.., var parameter]
+        function is { Name: ['<', ..] name, DeclaringType: { } owner }
+        && name.Contains(">b__", StringComparison.Ordinal) && function.GetParameters() is [var parameter]
+        && !owner.GenericTypeArguments.Concat(function.GetGenericArguments()).Contains(parameter.ParameterType)
         && new NullabilityInfoContext().Create(parameter).WriteState == NullabilityState.Nullable;
 }

@@ -58,7 +58,7 @@ internal sealed class MigrationRun(TypeCatalog catalog)
         {
             var step = catalog.Migrations.Where(one => one.From == type && targets.Contains(one.To))
                 .MinBy(one => targets.IndexOf(one.To))!;
-            if (value is not null || step.TakesNull || step.To.IsValueType)
+            if (value is not null || step.TakesNull || targets[0]!.IsValueType)
                 value = step.Convert(value);
             type = step.To;
         }

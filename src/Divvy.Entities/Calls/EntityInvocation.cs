@@ -146,8 +146,11 @@ public readonly struct EntityInvocation
 
     private void Add<TArgument>(TArgument argument)
     {
-        invocation.Arguments.Add(serializer.ToArgument(argument));
-        if (codec?.TryToWholeBytes(argument) is { } whole)
+        var (plain, whole) = typeof(TArgument) == typeof(FinalFailure) && argument is FinalFailure failure
+            ? (failure.ToBytes(), null)
+            : serializer.ToBothForms(argument, codec);
+        invocation.Arguments.Add(plain);
+        if (whole is not null)
             invocation.SetWhole(invocation.Arguments.Count - 1, whole);
     }
 

@@ -19,12 +19,28 @@ internal static class Payloads
     }
 
     /// <summary>Serializes a result or an event, with the members that this version does not know.</summary>
-    public static ByteString ToWholeBytes<T>(this ShapeCodec codec, T value) =>
-        codec.TryToWholeBytes(value) ?? codec.ToBytes(value);
+    public static ByteString ToWholeBytes<T>(this ShapeCodec codec, T value)
+    {
+        var (plain, whole) = codec.ToBothForms(value, codec);
+        return whole ?? plain;
+    }
 
-    /// <inheritdoc cref="CarriedMembers.TryWrite"/>
-    public static ByteString? TryToWholeBytes<T>(this ShapeCodec codec, T value) =>
-        CarriedMembers.TryWrite(codec, value) is { } whole ? UnsafeByteOperations.UnsafeWrap(whole) : null;
+    /// <summary>Serializes a value without and with the members that this version does not know. The latter is null if
+    /// it has none.</summary>
+    /// <param name="serializer">Writes the first form.</param>
+    /// <param name="value">The value.</param>
+    /// <param name="codec">Has the shapes of the versions; null: this process is no admitted instance.</param>
+    public static (ByteString Plain, ByteString? Whole) ToBothForms<T>(
+        this IShardCallSerializer serializer, T value, ShapeCodec? codec)
+    {
+        if (codec is null || !CarriedMembers.Apply<T>(codec))
+            return (serializer.ToBytes(value), null);
+        var (own, whole) = CarriedMembers.Write(codec, value);
+        var plain = UnsafeByteOperations.UnsafeWrap(own);
+        if (serializer is ShapeCodec)
+            plain = codec.Translate(plain, typeof(T), Translation.Write);
+        return (plain, whole is null ? null : UnsafeByteOperations.UnsafeWrap(whole));
+    }
 
     /// <summary>Reads a result or an argument, which the current turn can store with all its members.</summary>
     public static T ReadWhole<T>(this ShapeCodec codec, ByteString json)
@@ -37,11 +53,6 @@ internal static class Payloads
 
     public static ByteString Translate(this ShapeCodec codec, ByteString json, Type type, Translation direction) =>
         codec.Needs(type, direction) ? ByteString.CopyFrom(codec.Translate(json.Span, type, direction)) : json;
-
-    public static ByteString ToArgument<T>(this IShardCallSerializer serializer, T value) =>
-        typeof(T) == typeof(FinalFailure) && value is FinalFailure failure
-            ? failure.ToBytes()
-            : serializer.ToBytes(value);
 
     /// <exception cref="EntityException">The argument is missing, or this version cannot read all of it.</exception>
     public static T ReadArgument<T>(this ShapeCodec codec, Invocation invocation, int index, string name)

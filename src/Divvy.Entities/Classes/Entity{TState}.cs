@@ -53,8 +53,11 @@ public abstract class Entity<
     protected void ClearState()
     {
         State = createState();
-        KeptMembers.Forget(this);
+        var mayStoreUnknownMembers = KeptMembers.Forget(this);
         Turn.Changes.ClearedState = NewStates.Save(Turn.Context, this);
+        // The turn can have received objects that have some.
+        if (mayStoreUnknownMembers)
+            KeptMembers.Expect(this);
     }
 
     internal override void Load(StateKey key, StoredValue? stored, ShardStoreOptions options)

@@ -74,10 +74,8 @@ public sealed class EffectRun
     {
         try
         {
-            if (message.Effect.OnResult is not { ArgumentCount: > 0 })
-                return;
-            WholeResult = context.Serializer.TryToWholeBytes(value);
-            Result = context.Serializer.ToBytes(value);
+            if (message.Effect.OnResult?.ArgumentCount > 0)
+                (Result, WholeResult) = context.Serializer.ToBothForms(value, context.Serializer);
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {

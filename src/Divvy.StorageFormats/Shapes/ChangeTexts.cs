@@ -194,7 +194,7 @@ internal static class ChangeTexts
             DifferenceKind.LostComparer =>
                 $"the collection {subject} compares keys exactly, and may take over {member}, which has a comparer",
             DifferenceKind.TakenEntry =>
-                $"{subject} has the new member '{member}', and would read it from the entries of [JsonExtensionData]",
+                $"{subject} has the new member '{member}', which would replace such an entry of [JsonExtensionData]",
             DifferenceKind.UndeclaredField =>
                 $"{subject} has the new private field '{member.TrimStart('#')}', which an older version would keep"
                 + " while it changes the other members",
@@ -247,10 +247,11 @@ internal static class ChangeTexts
         DifferenceKind.ReusedName => "Give it another name.",
         DifferenceKind.LostComparer =>
             "Do not pass the member to GetDictionary. Copy its items yourself, with normalized keys.",
-        DifferenceKind.TakenEntry => "Keep it in the extension data, and read it in a property with [JsonIgnore].",
+        DifferenceKind.TakenEntry => "Keep it in the extension data, and read it in a method.",
         DifferenceKind.UndeclaredField =>
             "If it is a cache, add [JsonIgnore]. If it is data, add"
-            + $" [JsonPropertyName(\"_{difference.Member.TrimStart('#')}\")].",
+            + $" [JsonPropertyName(\"_{difference.Member.TrimStart('#')}\")]. On a property, begin that"
+            + " attribute with 'field:'.",
         DifferenceKind.ReusedPosition => $"Keep '{difference.Details.Written}' before it.",
         DifferenceKind.VaryingDefault => "Give it a constant default or none, and set it in a method.",
         DifferenceKind.UnwritableDefault => "Make it nullable, or make it a property with an initializer.",

@@ -9,27 +9,35 @@ internal static class UnclearAdditions
 
     /// <param name="predecessor">The version that has run last.</param>
     /// <param name="build">The build.</param>
-    public static IEnumerable<ShapeChange> Find(ShapeIndex predecessor, ShapeIndex build) =>
-        FindMembers(ShapeComparison.Of(predecessor, build)).Concat(FindLostComparers(predecessor, build));
+    public static IEnumerable<ShapeChange> Find(ShapeIndex predecessor, ShapeIndex build)
+    {
+        var comparison = ShapeComparison.Of(predecessor, build);
+        return [.. FindTakenEntries(comparison), .. FindFields(comparison), .. FindLostComparers(predecessor, build)];
+    }
 
-    private static IEnumerable<ShapeChange> FindMembers(ShapeComparison comparison) =>
+    /// <summary>A computed or ignored member does not read an entry with its name, but erases it.</summary>
+    private static IEnumerable<ShapeChange> FindTakenEntries(ShapeComparison comparison) =>
         from one in comparison.Places
         where !one.Place.IsTransient
-        from gained in one.Root.Collect()
-        where gained.Kind == DifferenceKind.GainedMember
-        let kind = KindOf(gained, one.Place)
-        where kind is not null
-        select ChangeTexts.Forward(one.Place, gained with { Kind = kind.Value }, gained: null);
+        from pair in one.Root.Reach()
+        where pair.Written.HasExtensionData && pair.Read.HasExtensionData
+        from name in pair.Read.Members.Select(member => member.Name).Concat(pair.Read.Ignored)
+        where !pair.Written.Overwrites(name)
+        let taken = new Difference(DifferenceKind.TakenEntry, pair.Read.Text, pair.Written, pair.Read, name)
+        select ChangeTexts.Forward(one.Place, taken with { Owner = pair.Read }, gained: null);
 
-    private static DifferenceKind? KindOf(Difference gained, Place place)
-    {
-        if (gained.Written.HasExtensionData && gained.Read.HasExtensionData)
-            return DifferenceKind.TakenEntry;
-        // An older version keeps the field while it changes the rest. The field behind a stored property is data.
-        var isRewritten = place.Kind is PlaceKind.State or PlaceKind.Items or PlaceKind.Value;
-        var isUndeclared = gained.Member is ['#', .. var name] && gained.Read.Find(name) is not { IsComputed: false };
-        return isRewritten && isUndeclared ? DifferenceKind.UndeclaredField : null;
-    }
+    /// <summary>An older version keeps such a field while it changes the rest.</summary>
+    private static IEnumerable<ShapeChange> FindFields(ShapeComparison comparison) =>
+        from one in comparison.Places
+        where one.Place.Kind is PlaceKind.State or PlaceKind.Items or PlaceKind.Value
+        from gained in one.Root.Collect()
+        where gained.Kind == DifferenceKind.GainedMember && IsUndeclared(gained.Read, gained.Member)
+        select ChangeTexts.Forward(one.Place, gained with { Kind = DifferenceKind.UndeclaredField }, gained: null);
+
+    /// <summary>The field behind a stored property is data, and a plain object is a lock.</summary>
+    private static bool IsUndeclared(TypeShape owner, string member) =>
+        member is ['#', .. var name] && owner.Find(name) is not { IsComputed: false }
+        && owner.Find(member)!.Type != typeof(object).FullName;
 
     /// <summary>The record does not say which member a collection empties, so each one with its items counts.</summary>
     private static IEnumerable<ShapeChange> FindLostComparers(ShapeIndex predecessor, ShapeIndex build) =>

@@ -19,8 +19,12 @@ public sealed class CarriedMemberTests
                     await entities.Get<Order>(key).PlaceAsync();
                 else
                     await entities.Get<Order>(key).ShipAsync();
-                if (step == 2)
-                    await entities.Get<Depot>(key).KeepAsync("endpoint", await entities.Get<Order>(key).GetAsync());
+                if (step == 1)
+                    return;
+                await entities.Get<Depot>(key).KeepAsync("endpoint", await entities.Get<Order>(key).GetAsync());
+                await entities.Get<Depot>("other").ResetAsync(await entities.Get<Order>(key).GetAsync());
+                await entities.Get<Depot>(key).KeepAsync("after a reset", (await entities.Get<Depot>("other").AllAsync())["only"]);
+                await entities.Get<Depot>(key).KeepAsync("query", (await entities.Get<Order>(key).CountAsync()).Single());
             }
 
             public static async Task<Dictionary<string, int>> Read(EntityClient entities, string key, int step)
@@ -37,6 +41,7 @@ public sealed class CarriedMemberTests
         {
             public void Place() => State.To = Address.Make();
             [ReadOnly] public Address Get() => State.To;
+            public IEnumerable<Address> Count() { var runs = 0; return Enumerable.Range(0, 1).Select(_ => ++runs == 1 ? new Address("", 1) : throw new("twice")); }
 
             public async Task Ship()
             {
@@ -59,6 +64,7 @@ public sealed class CarriedMemberTests
         public class Depot(EntityClient entities) : Entity<Dictionary<string, Address>>
         {
             public void Keep(string place, Address address) => State[place] = address;
+            public void Reset(Address address) { ClearState(); State["only"] = address; }
             public async Task Fetch() => State["result"] = await entities.Get<Order>(Key).GetAsync();
             [ReadOnly] public Dictionary<string, Address> All() => State;
         }
@@ -67,7 +73,7 @@ public sealed class CarriedMemberTests
         """;
 
     private static readonly string[] places =
-        ["message", "copy", "call", "result", "endpoint", "event", "result of an effect", "argument of a handler"];
+        ["message", "copy", "call", "result", "endpoint", "event", "result of an effect", "argument of a handler", "after a reset"];
 
     [Fact]
     public async Task Object_ThatARolledBackVersionSends_KeepsItsNewerMember()
@@ -83,7 +89,7 @@ public sealed class CarriedMemberTests
         await deployment.Cluster.WaitForEntitiesAsync();
         var floors = await newer.ReadAsync(await SwitchToAsync(newer), "k", 3);
 
-        floors.Select(one => $"{one.Key}={one.Value}").ShouldBe([.. places.Select(place => $"{place}=7"), "new=0"], ignoreOrder: true);
+        floors.Select(one => $"{one.Key}={one.Value}").ShouldBe([.. places.Select(place => $"{place}=7"), "new=0", "query=0"], ignoreOrder: true);
 
         async Task<EntityClient> SwitchToAsync(CompiledVersion version)
         {

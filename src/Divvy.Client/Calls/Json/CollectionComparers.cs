@@ -50,7 +50,7 @@ internal static class CollectionComparers
             property.Set = (owner, value) => set(owner, Like(field.GetValue(owner), value));
         var get = property.Get!;
         object? verified = null;
-        var initial = new Lazy<object?>(() => field.GetValue(new DefaultFactory(info.Type).Create()));
+        var initial = new Lazy<object?>(() => FindInitial(field, info));
         property.Get = owner =>
         {
             var value = get(owner);
@@ -63,10 +63,20 @@ internal static class CollectionComparers
         };
     }
 
+    /// <summary>A member's initial collection; null: reading creates none like it.</summary>
+    private static object? FindInitial(FieldInfo field, JsonTypeInfo owner)
+    {
+        var constructor = owner.ConstructorAttributeProvider as ConstructorInfo;
+        var blank = owner.CreateObject?.Invoke() ?? new DefaultFactory(owner.Type, constructor).Create();
+        if (field.GetValue(blank) is not { } initial || PropertyOf(initial.GetType()) is not { } comparer)
+            return null;
+        return initial.GetType().GetConstructor([comparer.PropertyType]) is null ? null : initial;
+    }
+
     /// <summary>Whether an assigned collection is read with the type or comparer of the initial one, and not its own.
     /// </summary>
     private static bool IsReadLike(object? initial, object assigned) =>
-        initial is not null && PropertyOf(initial.GetType()) is not null
+        initial is not null
         && (initial.GetType() != assigned.GetType() || (CustomOf(initial) is not null && CustomOf(assigned) is null));
 
     private static bool AreEqual(object comparer, object? other) => comparer.Equals(other)

@@ -15,11 +15,13 @@ internal sealed class DefaultFactory
     private bool throws;
     private bool setsNothing;
 
-    public DefaultFactory(Type type)
+    /// <param name="type">The type.</param>
+    /// <param name="constructor">Null: the one with the fewest parameters.</param>
+    public DefaultFactory(Type type, ConstructorInfo? constructor = null)
     {
         this.type = type;
-        Constructor = type.GetConstructors(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
-            .MinBy(one => one.GetParameters().Length);
+        const BindingFlags All = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
+        Constructor = constructor ?? type.GetConstructors(All).MinBy(one => one.GetParameters().Length);
         arguments = Constructor is null ? null : Initializers.DefaultsOf(Constructor);
     }
 

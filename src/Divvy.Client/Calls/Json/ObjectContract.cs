@@ -68,8 +68,8 @@ internal sealed class ObjectContract(JsonTypeInfo info, JsonSerializerOptions pl
             AddField(field);
         if (IsForExport)
             return;
-        if (bypassesConstructor)
-            DerivedFields.Guard(info);
+        if (bypassesConstructor || type.IsValueType)
+            IgnoredFields.Watch(info);
         Initializers.KeepOfInitOnly(info, fields);
         // What a constructor puts into an ignored field would be wrong for the values that are read.
         if (TypeLayout.Fields(type).Count() == fields.Count && info.Properties.All(IsCopied))

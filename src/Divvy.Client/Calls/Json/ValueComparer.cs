@@ -60,6 +60,17 @@ internal sealed class ValueComparer(JsonSerializerOptions options)
             || (field.FieldType == part.GetType() && IsDefault(part)));
     }
 
+    /// <summary>Whether two objects have values in a field that are equal, or arrays with equal elements.</summary>
+    public static bool HaveEqualValue(FieldInfo field, object written, object read) =>
+        (field.GetValue(written), field.GetValue(read)) switch
+        {
+            (null, var other) => other is null,
+            (Array { Rank: 1 } one, Array other) => StructuralComparisons.StructuralEqualityComparer.Equals(one, other),
+            ({ } one, { } other) when TypeLayout.IsScalar(one.GetType()) => AreEqualScalars(one, other),
+            ({ } one, { } other) => AreEqual(one, other),
+            _ => false,
+        };
+
     private static bool IsUnpadded(Type type) => type.IsPrimitive || type.IsEnum
         || type.IsDefined(typeof(InlineArrayAttribute)) || type.IsDefined(typeof(UnsafeValueTypeAttribute));
 
@@ -111,15 +122,6 @@ internal sealed class ValueComparer(JsonSerializerOptions options)
             InexactWrite.Note();
         return isExact || AsStored(written).Equals(read);
     }
-
-    private static bool HaveEqualValue(FieldInfo field, object written, object read) =>
-        (field.GetValue(written), field.GetValue(read)) switch
-        {
-            (null, var other) => other is null,
-            ({ } one, { } other) when TypeLayout.IsScalar(one.GetType()) => AreEqualScalars(one, other),
-            ({ } one, { } other) => AreEqual(one, other),
-            _ => false,
-        };
 
     private static string? Verdict(bool isSame) => isSame ? null : "";
 

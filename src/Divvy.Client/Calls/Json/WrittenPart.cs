@@ -12,7 +12,8 @@ internal sealed class WrittenPart
     /// <param name="value">The object; null if it is not known.</param>
     /// <param name="json">Its JSON.</param>
     /// <param name="shape">Its contract; null if its inside cannot be followed.</param>
-    public WrittenPart(string name, object? value, JsonElement json, JsonShape? shape)
+    /// <param name="runsQueries">False: the objects of an iterator stay unknown.</param>
+    public WrittenPart(string name, object? value, JsonElement json, JsonShape? shape, bool runsQueries)
     {
         Name = name;
         Json = json;
@@ -22,7 +23,7 @@ internal sealed class WrittenPart
             value = type.GetProperty(nameof(Value))!.GetValue(value);
         // A derived type that is not listed with [JsonDerivedType] can be written as another type.
         Value = shape?.Members is null || shape.Info.Type.IsInstanceOfType(value) ? value : null;
-        Parts = shape is null ? [] : Split(shape);
+        Parts = shape is null ? [] : Split(shape, runsQueries);
     }
 
     public string Name { get; }
@@ -56,10 +57,10 @@ internal sealed class WrittenPart
     public IEnumerable<WrittenPart> Flatten() =>
         Shape is null ? [] : Parts.SelectMany(part => part.Flatten()).Prepend(this);
 
-    private List<WrittenPart> Split(JsonShape shape)
+    private List<WrittenPart> Split(JsonShape shape, bool runsQueries)
     {
         var parts = JsonShape.PartsOf(Json).ToList();
-        var elements = shape.Members is null ? ElementsOf(Value) : [];
+        var elements = shape.Members is null && (runsQueries || Value is not IEnumerator) ? ElementsOf(Value) : [];
         List<WrittenPart> split = new(parts.Count);
         foreach (var (name, json) in parts)
         {
@@ -68,7 +69,7 @@ internal sealed class WrittenPart
                 value = elements[split.Count];
             else if (shape.Members is not null && Value is not null && shape.TypeOf(name) is not null)
                 value = shape.Members.Find(name)!.Get!(Value);
-            split.Add(new WrittenPart(name, value, json, shape.ShapeOf(name, json)));
+            split.Add(new WrittenPart(name, value, json, shape.ShapeOf(name, json), runsQueries));
         }
 
         return split;

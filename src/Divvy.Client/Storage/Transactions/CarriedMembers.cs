@@ -9,17 +9,20 @@ namespace Divvy.Client.Storage;
 /// event. See "Members that a version does not know" in docs/guides/state.md.</summary>
 internal static class CarriedMembers
 {
-    /// <summary>Serializes a value with the unknown members of its objects. Null: they have none.</summary>
+    /// <summary>False: no value of the type can have such members.</summary>
+    public static bool Apply<T>(ShapeCodec codec) => ObjectOrigins.HasRead && codec.Needs(typeof(T), Translation.Carry);
+
+    /// <summary>Serializes a value once, because a query in it can have side effects.</summary>
+    /// <returns>Its JSON in the form of this build, and in the stored form with the unknown members of its objects. The
+    /// latter is null if they have none.</returns>
     /// <exception cref="ShardStoreException">It is unclear which element the members belong to.</exception>
-    public static byte[]? TryWrite<T>(ShapeCodec codec, T value)
+    public static (byte[] Own, byte[]? Whole) Write<T>(ShapeCodec codec, T value)
     {
-        if (!ObjectOrigins.HasRead || value is null || !codec.Needs(typeof(T), Translation.Carry))
-            return null;
-        var written = ((JsonCallSerializer)codec.Plain).Describe(value);
+        var written = ((JsonCallSerializer)codec.Plain).Describe(value, runsQueries: false);
+        var own = JsonMarshal.GetRawUtf8Value(written.Json).ToArray();
         var merged = KeptMembers.Apply(MemberMerge.Within(codec.Scope), written, isUpdate: false, codec);
-        return JsonMarshal.GetRawUtf8Value(written.Json).SequenceEqual(merged)
-            ? null
-            : codec.Translate(merged, typeof(T), Translation.Write).ToArray();
+        var hasUnknownMembers = !own.AsSpan().SequenceEqual(merged);
+        return (own, hasUnknownMembers ? codec.Translate(merged, typeof(T), Translation.Write).ToArray() : null);
     }
 
     /// <summary>Reads a value, so that its objects keep their unknown members when they are stored or sent.</summary>

@@ -76,12 +76,8 @@ internal static class KeptMembers
             Forget(holder);
     }
 
-    /// <summary>Drops the unknown members, because the holder's value is deleted.</summary>
-    public static void Forget(object holder)
-    {
-        if (isUsed)
-            merges.Remove(holder);
-    }
+    /// <summary>Drops the unknown members, because the holder's value is deleted. False: it had none.</summary>
+    public static bool Forget(object holder) => isUsed && merges.Remove(holder);
 
     /// <summary>Runs a merge, and reports its failure as one of the store.</summary>
     public static byte[] Apply(MemberMerge merge, WrittenPart written, bool isUpdate, ShapeCodec codec)

@@ -55,7 +55,8 @@ internal static class RecoveryCommand
             },
             done => $"Restored member {done.Name} ({done.MemberId}) of the new cluster {done.ClusterId} into"
                 + $" {done.Folder}. Start a server with the same --name and --peers,"
-                + $" or a node with its usual settings.{Describe(done.Paused)}");
+                + " or a node. Nodes with empty directories need BootstrapExpect set to the number of all nodes,"
+                + $" or they can bootstrap another cluster.{Describe(done.Paused)}");
     }
 
     public static Command Recover(StoreVerb verb)

@@ -195,12 +195,15 @@ internal sealed class Autopilot(ulong self, TimeSpan deadAfter, int memberLimit 
         }
     }
 
-    /// <summary>The most crowded zone has a voter besides the leader, unless every zone has one voter.</summary>
+    /// <summary>The most crowded zone has a voter besides the leader, unless every zone has one voter. Without
+    /// zones, only a restore of many members leaves too many voters.</summary>
     private IEnumerable<PilotStep> SurplusVoters() =>
         from voter in members
         where Voters > zones.VoterLimit && AreVotersReady
         where voter.IsVoter && voter.Id != self && zones.HasMostVoters(voter)
-        select new PilotStep(PilotAction.Demote, voter, "its zone has too many voters");
+        select new PilotStep(PilotAction.Demote, voter, WhySurplus);
+
+    private string WhySurplus => zones.HasZones ? "its zone has too many voters" : "the cluster has too many voters";
 
     private IEnumerable<PilotStep> Demotions()
     {

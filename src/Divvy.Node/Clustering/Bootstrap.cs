@@ -8,6 +8,9 @@ namespace Divvy.Node.Clustering;
 /// does. Two quorums share a node, so there is one founder, whatever is late, lost or restarted.</para>
 /// <para>The price: who has pledged to a candidate that dies waits for its return, for it may have founded. If it
 /// returns with an empty disk, the pledge ends once every node answers and none has a cluster.</para>
+/// <para>A restored node learns its cluster's ID only when it has opened its store. It never seeks and never votes, so
+/// nobody proceeds while it responds. While it is silent, empty nodes cannot tell a restore from a first start, and
+/// only a quorum that needs its vote holds them back.</para>
 /// </remarks>
 internal static class Bootstrap
 {
@@ -21,6 +24,8 @@ internal static class Bootstrap
         var own = self.Record;
         if (!all.Cards.Any(card => card.Record.Disk == own.Disk))
             return (own, "it is not among its peers, so it waits for one of them to have a cluster");
+        if (all.Cards.FirstOrDefault(card => card.Phase != NodePhase.Seeking) is { } starting)
+            return (own, $"{starting.Name} is starting, and may have a cluster on its disk");
         if (own.Pledge is { } pledge && !self.Stands)
         {
             var candidate = all.Cards.FirstOrDefault(card => card.Record.Disk == pledge.Disk);

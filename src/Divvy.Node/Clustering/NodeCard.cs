@@ -35,6 +35,10 @@ internal sealed record NodeCard(string Name, string Address, long BootMs, NodeRe
     /// <summary>The address of the member whose server it uses instead of its own; null: none.</summary>
     public string? Via { get; init; }
 
+    /// <summary>The other clusters of its service that have a serving member among its listed peers. Null: none, or it
+    /// is of an earlier version.</summary>
+    public IReadOnlyList<ulong>? Rivals { get; init; }
+
     /// <summary>Its id as a member, present or to be.</summary>
     internal ulong Id => Record.Member != 0 ? Record.Member : Record.Disk;
 

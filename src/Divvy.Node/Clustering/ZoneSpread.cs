@@ -33,7 +33,8 @@ internal sealed class ZoneSpread(List<(ClusterMember Member, string? Zone)> memb
     /// <summary>Whether the voters are spread better if this learner replaces one of the most crowded zone.</summary>
     public bool GainsFrom(ClusterMember learner) => ZoneOf(learner) is { } zone && VotersIn(zone) + 1 < MostVoters;
 
-    public bool HasMostVoters(ClusterMember member) => HasZones && VotersBeside(member) == MostVoters;
+    /// <summary>True for all members without zones.</summary>
+    public bool HasMostVoters(ClusterMember member) => VotersBeside(member) == MostVoters;
 
     /// <summary>True for all members without zones.</summary>
     public bool HasMostMembers(ClusterMember member) => MembersIn(ZoneOf(member)) == MostMembers;

@@ -21,6 +21,9 @@ internal sealed class Greeter(NodeIdentity identity, INodeWorld world)
     /// <summary>Since the last round began, a node has greeted that is not settled.</summary>
     public bool HasNews => hasNews;
 
+    /// <summary>The nodes of other clusters that have responded in the last round, except for mere neighbors.</summary>
+    public IReadOnlyList<(string Asked, NodeCard Card)> Foreigners { get; private set; } = [];
+
     /// <summary>Notes who has greeted. A node that already uses a member is not greeted back. Thread-safe.</summary>
     public void Note(NodeCard caller)
     {
@@ -62,16 +65,23 @@ internal sealed class Greeter(NodeIdentity identity, INodeWorld world)
         var answers = await Task.WhenAll(asked.Select(address => GreetAsync(address, limit.Token)));
         cancellationToken.ThrowIfCancellationRequested();
         List<(string, NodeAnswer)> kin = [];
+        List<(string, NodeCard)> foreigners = [];
         foreach (var (address, answer) in asked.Zip(answers))
         {
             Memberless.Note(address, answer is not null && IsKin(answer.Card) ? answer.Card : null);
             if (answer is not null && IsKin(answer.Card))
                 kin.Add((address, answer));
-            else if (answer is not null && !IsNeighbor(answer.Card)
-                && reported.Count < PeerBook.MaxAddresses && reported.Add(address))
-                world.Logger.Foreign(address, answer.Card.Record.Service, answer.Card.Record.Cluster);
+            else if (answer is not null && !IsNeighbor(answer.Card))
+                foreigners.Add((address, answer.Card));
         }
 
+        foreach (var (address, card) in foreigners)
+        {
+            if (reported.Count < PeerBook.MaxAddresses && reported.Add(address))
+                world.Logger.Foreign(address, card.Record.Service, card.Record.Cluster);
+        }
+
+        Foreigners = foreigners;
         return kin;
     }
 

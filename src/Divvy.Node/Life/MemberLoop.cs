@@ -30,10 +30,15 @@ internal sealed class MemberLoop(
     private readonly long began = world.Time.GetTimestamp();
     private volatile bool mayStop;
     private volatile string? lag = CatchesUp;
+    private volatile string? conflict;
 
     /// <summary>See <see cref="NodeLoop.MemberLag"/>. Once null, it stays null: otherwise every election or vacant vote
     /// would take healthy nodes out of their load balancer together.</summary>
     public string? Lag => lag;
+
+    /// <summary>Describes the two clusters that the last round has found; null: there is one. See
+    /// <see cref="RivalClusters"/>.</summary>
+    public string? Conflict => conflict;
 
     /// <summary>See <see cref="Autopilot.MayStop"/>; false until a round has shown this node as stopping.</summary>
     public bool MayStop => mayStop;
@@ -60,6 +65,7 @@ internal sealed class MemberLoop(
             var stops = identity.Card.Stops;
             var answers = await ObserveAsync(cancellationToken);
             RejectClone(answers);
+            CheckRivals();
             if (answers.Exists(answer => answer.IsRemoved))
             {
                 world.Logger.Removed(isLeaving() ? LogLevel.Information : LogLevel.Warning, config.Name);
@@ -117,6 +123,20 @@ internal sealed class MemberLoop(
     private bool IsSettled =>
         !greeter.HasNews && identity.Card.IsSettled && !server.Store.Failed.IsCompleted && !server.Store.IsLeftBehind
         && lag is null && pilot.IsSettled(server.Members);
+
+    private void CheckRivals()
+    {
+        var own = identity.Record;
+        var listed = greeter.Foreigners.Where(one => peers.Listed.Contains(one.Asked)).Select(one => one.Card).ToList();
+        identity.ShowRivals(RivalClusters.Among(own, listed));
+        var found = RivalClusters.FindMutual(own, listed) is { } rival
+            ? $"its peers have formed two clusters: it is in {own.Cluster:x}, and {rival.Name} at {rival.Address} is in"
+                + $" {rival.Record.Cluster:x}"
+            : null;
+        if (found is not null && conflict is null)
+            world.Logger.TwoClusters(config.Name, found);
+        conflict = found;
+    }
 
     private void RejectClone(List<NodeAnswer> answers)
     {

@@ -16,6 +16,7 @@ internal sealed class NodeIdentity
     private volatile bool stops;
     private volatile bool serves;
     private volatile string? via;
+    private volatile IReadOnlyList<ulong>? rivals;
 
     /// <exception cref="ShardServerException">The record is damaged, or of another service.</exception>
     public NodeIdentity(NodeConfig config, INodeWorld world)
@@ -42,7 +43,7 @@ internal sealed class NodeIdentity
             Renew();
     }
 
-    public NodeCard Card => card with { Stops = stops, Serves = serves, Via = via };
+    public NodeCard Card => card with { Stops = stops, Serves = serves, Via = via, Rivals = rivals };
 
     public NodeRecord Record => card.Record;
 
@@ -56,6 +57,9 @@ internal sealed class NodeIdentity
 
     /// <summary>See <see cref="NodeCard.Via"/>. Any thread may call this.</summary>
     public void ShowVia(string? member) => via = member;
+
+    /// <summary>See <see cref="NodeCard.Rivals"/>. Any thread may call this.</summary>
+    public void ShowRivals(IReadOnlyList<ulong>? clusters) => rivals = clusters;
 
     public void Keep(NodeRecord record)
     {

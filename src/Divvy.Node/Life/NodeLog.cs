@@ -75,6 +75,12 @@ internal static partial class NodeLog
         + " each service ports of its own, or empty the data directory of the misplaced node")]
     public static partial void Foreign(this ILogger logger, string address, string service, ulong cluster);
 
+    [LoggerMessage(
+        LogLevel.Critical,
+        "Node {Node} is not ready, because {Conflict}. Each has data of its own. Stop the nodes of the wrong cluster,"
+        + " move their data directories away, and start them again")]
+    public static partial void TwoClusters(this ILogger logger, string node, string conflict);
+
     [LoggerMessage(LogLevel.Critical, "The node cannot continue; stopping the application")]
     public static partial void Failed(this ILogger logger, Exception failure);
 

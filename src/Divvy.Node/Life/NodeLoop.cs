@@ -63,7 +63,7 @@ internal sealed class NodeLoop
     /// <summary>Why the cluster cannot count on this node's member yet; null: it can, or the node has none. A rolling
     /// update that waits for this never stops a voter while the previous one is still missing from the quorum.
     /// </summary>
-    public string? MemberLag => server is not null && memberLoop is { } rounds ? rounds.Lag
+    public string? MemberLag => server is not null && memberLoop is { } rounds ? rounds.Conflict ?? rounds.Lag
         : identity.Card is { Phase: NodePhase.Starting, NeverMember: false } ? MemberLoop.CatchesUp
         : null;
 

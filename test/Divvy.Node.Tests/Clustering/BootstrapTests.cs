@@ -61,6 +61,17 @@ public sealed class BootstrapTests
         }
     }
 
+    /// <summary>The restored node has not opened its store, so it shows no cluster and no vote.</summary>
+    [Fact]
+    public void Decide_RestoredNodeResponds_NobodyFounds() => CountSeedsWithFounder(responds: true, expectsAll: false).ShouldBe(0);
+
+    [Fact]
+    public void Decide_RestoredNodeIsSilent_NobodyFoundsIfAllNodesAreExpected()
+    {
+        CountSeedsWithFounder(responds: false, expectsAll: true).ShouldBe(0);
+        CountSeedsWithFounder(responds: false, expectsAll: false).ShouldBeGreaterThan(0, "it looks like a first start");
+    }
+
     [Theory]
     [InlineData(3, 0, 3, 0, true), InlineData(3, 0, 2, 1, false), InlineData(3, 0, 2, 2, true)]
     [InlineData(4, 0, 2, 9, false), InlineData(3, 3, 2, 9, false), InlineData(1, 3, 1, 9, false)]
@@ -94,4 +105,24 @@ public sealed class BootstrapTests
 
     internal static NodeCard Card(int disk, long bootMs) =>
         new($"n{disk}", $"n{disk}:7400", bootMs, new NodeRecord("game", (ulong)disk)) { Phase = NodePhase.Seeking };
+
+    private static int CountSeedsWithFounder(bool responds, bool expectsAll) => Enumerable.Range(0, 1_000).Count(seed =>
+    {
+        var dice = new Random(seed);
+        var restored = Card(9, dice.Next(9)) with { Phase = NodePhase.Starting };
+        var empty = Enumerable.Range(1, dice.Next(1, 7)).Select(disk => Card(disk, dice.Next(9))).ToList();
+        var count = empty.Count + 1;
+        for (var step = 0; step < 100; step++)
+        {
+            var own = dice.Next(empty.Count);
+            var seen = empty.Where((_, index) => index == own || dice.Next(4) > 0).ToList();
+            if (responds || dice.Next(4) == 0)
+                seen.Insert(dice.Next(seen.Count + 1), restored);
+            // Every other discovery lists only those who answer.
+            var all = new Electorate(seed % 2 == 0 ? seen.Count : count, expectsAll ? count : (count / 2) + 1, seen);
+            empty[own] = empty[own] with { Record = Bootstrap.Decide(empty[own], all, Bootstrap.Patience).Record };
+        }
+
+        return empty.Exists(card => card.Record.Founds);
+    });
 }

@@ -83,6 +83,28 @@ def check_warning(release, values):
     return report(f"{values} causes a warning", "WARNING" in install(release, values).stdout)
 
 
+def check_restore(released):
+    """No controller runs, so this sets the status of the Jobs."""
+    jobs, backup = "/apis/batch/v1/namespaces/chart/jobs", "backup.claim=a,backup.image=a"
+    restore = f"{backup},restore.file=a.db"
+    replicas = lambda: api.ask(f"{SETS}/back")["spec"]["replicas"]
+    install("back", "", released).check_returncode()
+    results = [check_step("back", restore, "Upgrade to this chart first"), check_step("back", backup, None)]
+    time.sleep(RELOAD_SECONDS)
+    workload = api.ask(f"{SETS}/back")
+    workload["spec"]["replicas"] = 0
+    results.append(report("only a restore stops all nodes", api.status(f"{SETS}/back", "PUT", workload) == 422))
+    results += [check_step("back", restore, None), check_step("back", restore, None)]
+    results.append(report("a restore stops the pods", replicas() == 0 and len(api.ask(jobs)["items"]) == 3))
+    for job in api.ask(jobs)["items"]:
+        results.append(check_step("back", backup, "has not restored its volume"))
+        job["status"] = {"succeeded": 1}
+        api.ask(f"{jobs}/{job['metadata']['name']}/status", "PUT", job)
+    helm("upgrade", "back", CHART, "--reuse-values", "--set=restore.file=").check_returncode()
+    results.append(report("its end starts them, and removes the Jobs", replicas() == 3 and not api.ask(jobs)["items"]))
+    return all([*results, *(check_step("dump", f"nodes.discovery=database,{values}", None) for values in (backup, restore, backup))])
+
+
 def check_upgrade(release, values, chart, is_strict):
     install(release, values, chart).check_returncode()
     before = api.ask(f"{SETS}/{release}")["spec"]["template"]
@@ -115,7 +137,7 @@ with Members("divvy", 1) as members:
     released = f"{members.folder}/released.tgz"
     subprocess.run(["git", "archive", "--prefix=divvy/", "-o", released, f"{RELEASED}:deploy/helm/divvy"], cwd=ROOT, check=True)
     results = [check_reinstall(), *(check_step(*step) for step in STEPS)]
-    results += [check_application(), check_repeated_variable(released)]
+    results += [check_application(), check_repeated_variable(released), check_restore(released)]
     unused = "mode=servers,nodes.secret=a", "servers.secret=a", "nodes.databaseSecret=a", "nodes.discovery=database,storage.className=a", "backup.claim=a"
     results += [check_warning(f"unused-{number}", values) for number, values in enumerate(unused)]
     for mode in "nodes", "servers":

@@ -108,3 +108,10 @@ backup:
   resources:
     requests: {cpu: 100m, memory: 1Gi}
     limits: {memory: 4Gi}
+
+# See "Restoring with the Helm chart" in docs/operate/backup.md. It uses the claim, image, engine and resources of backup.
+restore:
+  # The name of a file in backup.claim. While it is set, the release's pods are stopped.
+  file: ""
+  # For the store: more revisions than it can have written since the backup. Add as much again for each further restore.
+  bumpRevision: 1000000000

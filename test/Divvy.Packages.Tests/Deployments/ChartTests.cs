@@ -94,6 +94,34 @@ public sealed class ChartTests
         rendered.OfType<V1StatefulSet>().Single().Spec.VolumeClaimTemplates.Single().Spec.StorageClassName.ShouldBe("encrypted");
     }
 
+    /// <summary>ChartRestoreTests runs its script.</summary>
+    [InstalledFact("helm")]
+    public async Task Restore_StopsThePods_AndHasAJobForEachVolume()
+    {
+        const string Values = "image=a,replicas=4,backup.claim=kept,backup.image=b";
+        var rendered = await RenderAsync("game", $"{Values},restore.file=a.db");
+
+        rendered.OfType<V1StatefulSet>().Single().Spec.Replicas.ShouldBe(0);
+        Texts([PodOf(rendered)]).ShouldBe(Texts([PodOf(await RenderAsync("game", Values))]), "pods never restore");
+        var jobs = rendered.OfType<V1Job>().ToList();
+        jobs.Select(job => string.Join(' ', job.Spec.Template.Spec.Volumes.Select(volume => volume.PersistentVolumeClaim?.ClaimName).OfType<string>()))
+            .ShouldBe(["kept data-game-0", "kept data-game-1", "kept data-game-2", "kept data-game-3"]);
+        jobs.ShouldAllBe(job => job.Spec.Template.Metadata.Labels["app"] == "game-restore");
+        var again = await RenderAsync("game", $"{Values},restore.file=a.db,restore.bumpRevision=2000000000");
+        again.OfType<V1Job>().Select(job => job.Name()).Intersect(jobs.Select(job => job.Name())).ShouldBeEmpty();
+    }
+
+    [InstalledFact("helm")]
+    public async Task Restore_OfADump_StopsThePods_AndChangesNoData()
+    {
+        var rendered = await RenderAsync("game", "image=a,nodes.discovery=database,backup.claim=kept,backup.image=b,restore.file=a.dump");
+
+        rendered.OfType<V1Deployment>().Single().Spec.Replicas.ShouldBe(0);
+        rendered.OfType<V1Job>().ShouldBeEmpty();
+        var pod = rendered.OfType<V1Pod>().Single();
+        (pod.Name(), pod.Spec.Volumes.Single().PersistentVolumeClaim.ClaimName).ShouldBe(("game-restore", "kept"));
+    }
+
     [InstalledFact("helm")]
     public async Task Values_ThatCannotWork_NameTheCause()
     {
@@ -102,6 +130,8 @@ public sealed class ChartTests
             ("replicas=3", "set image"), ("image=a,replicas=2", "bootstrapExpect"), ("image=a,shards=501", "at most 500"),
             ("image=a,replica=5", "'replica'"), ("image=a,mode=server", "'nodes', 'servers'"),
             ("image=a,backup.schedule=@daily", "set backup.image"), ("image=a,backup.schedule=@daily,backup.image=b", "set backup.claim"),
+            ("image=a,restore.file=a.db,backup.image=b", "set backup.claim"), ("image=a,restore.file=../a.db", "/restore/file"),
+            ("image=a,restore.file=a.db,backup.image=b,backup.claim=c,env.Divvy__Node__DataDirectory=/a", "changes what the chart would restore"),
         })
             (await Should.ThrowAsync<InvalidOperationException>(RenderAsync("game", values))).Message.ShouldContain(cause);
     }

@@ -19,8 +19,9 @@
   {{- if and $set (eq $.Values.mode "nodes") (lt $replicas (sub (int .spec.replicas) 1)) -}}
     {{- fail "remove one node at a time, and wait for autopilot after each: see docs/operate/nodes.md" -}}
   {{- end -}}
+  {{- if $set }}{{ include "divvy.checkRestore" (list $ $set) }}{{ end -}}
   {{- /* Helm updates the StatefulSet before it creates a policy, so nothing would hold the first restart. */ -}}
-  {{- if and $set $.Values.admissionPolicies.enabled (lt (int (dig "status" "readyReplicas" 0 .)) (int .spec.replicas)) -}}
+  {{- if and $set $.Values.admissionPolicies.enabled (not (include "divvy.restore" $)) (lt (int (dig "status" "readyReplicas" 0 .)) (int .spec.replicas)) -}}
     {{- $binding := printf "rollout.%s.%s.divvy" $.Release.Name $.Release.Namespace -}}
     {{- if not (lookup "admissionregistration.k8s.io/v1" "ValidatingAdmissionPolicyBinding" "" $binding) -}}
       {{- fail "a pod is not ready, and no policy protects the quorum yet. Wait for it, or set admissionPolicies.enabled=false" -}}

@@ -3,11 +3,7 @@
 {{- $name := .Release.Name -}}
 {{- $backup := .Values.backup -}}
 {{- $engine := include "divvy.backupEngine" . -}}
-{{- $image := $backup.image -}}
-{{- if and (eq $engine "store") (eq .Values.mode "servers") }}{{ $image = $image | default .Values.image }}{{ end -}}
-{{- if not $image }}{{ fail "set backup.image: that of deploy/Dockerfile for the store, or one with pg_dump for PostgreSQL" }}{{ end -}}
-{{- if not $backup.claim }}{{ fail "set backup.claim to the PersistentVolumeClaim that keeps the backups" }}{{ end -}}
-{{- if and (eq $engine "store") (include "divvy.diskless" .) }}{{ fail "backup.engine: nodes without volumes have their values in PostgreSQL" }}{{ end -}}
+{{- $image := include "divvy.backupImage" . -}}
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: {{ $name }}-backup}
@@ -30,20 +26,7 @@ spec:
         metadata:
           labels: {app: {{ $name }}-backup}
         spec:
-          restartPolicy: Never
-          automountServiceAccountToken: false
-          enableServiceLinks: false
-          {{- with include "divvy.placement" . }}{{ trim . | nindent 10 }}{{ end }}
-          {{- /* Rules about other pods are meant for the members, and could leave the job without a machine. */}}
-          {{- with (.Values.affinity).nodeAffinity }}
-          affinity: {nodeAffinity: {{ toJson . }}}
-          {{- end }}
-          securityContext:
-            runAsNonRoot: true
-            runAsUser: 1654
-            runAsGroup: 1654
-            fsGroup: 1654
-            seccompProfile: {type: RuntimeDefault}
+          {{- include "divvy.jobPod" . | nindent 10 }}
           containers:
             - name: backup
               image: {{ quote $image }}

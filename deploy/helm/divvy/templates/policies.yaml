@@ -23,7 +23,9 @@ spec:
         'this release was installed with ' + variables.installed + ', which cannot be changed'
         + (variables.installed.contains('strict=') ? '' : '. It needs strict=false')
     {{- if and $hasVolumes (eq .Values.mode "nodes") }}
-    - expression: object.spec.replicas >= oldObject.spec.replicas - 1
+    - expression: >-
+        object.spec.replicas >= oldObject.spec.replicas - 1
+        || (object.spec.replicas == 0 && object.metadata.?annotations[?'divvy/restore'].hasValue())
       message: "remove one node at a time, and wait for autopilot after each: see docs/operate/nodes.md"
     {{- end }}
 ---

@@ -4,13 +4,14 @@
 {{- $files := include "divvy.files" . | fromYaml -}}
 {{- $account := include "divvy.account" . | fromYaml -}}
 {{- $diskless := include "divvy.diskless" . -}}
+{{- $restore := include "divvy.restore" . -}}
 apiVersion: apps/v1
 kind: {{ if $diskless }}Deployment{{ else }}StatefulSet{{ end }}
 metadata:
   name: {{ $name }}
-  annotations: {divvy/fixed: {{ include "divvy.fixed" . | quote }}}
+  annotations: {divvy/fixed: {{ include "divvy.fixed" . | quote }}{{ with $restore }}, divvy/restore: {{ quote . }}{{ end }}}
 spec:
-  replicas: {{ int .Values.replicas }}
+  replicas: {{ if $restore }}0{{ else }}{{ int .Values.replicas }}{{ end }}
   {{- if $diskless }}
   strategy:
     rollingUpdate: {maxSurge: 1, maxUnavailable: 0}

@@ -4,6 +4,15 @@ namespace Divvy.StorageFormats;
 
 internal sealed partial class Invocation
 {
+    /// <summary>Precedes the method of a message that an operator has dropped. No entity has such a method, so a
+    /// version that does not know this parks the message instead of running it.</summary>
+    public const string DroppedPrefix = "~dropped:";
+
+    public bool IsDropped => Method.StartsWith(DroppedPrefix, StringComparison.Ordinal);
+
+    /// <summary>The method as its sender has named it.</summary>
+    public string SentMethod => IsDropped ? Method[DroppedPrefix.Length..] : Method;
+
     /// <summary>How many arguments a receiver must know.</summary>
     public int RequiredArguments => Arguments.Count - Math.Clamp(DefaultArguments, 0, Arguments.Count);
 

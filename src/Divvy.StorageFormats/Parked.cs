@@ -19,6 +19,15 @@ internal sealed partial class Parked
 
     public static string OriginOf(Guid effect) => $"{EffectOrigin}{effect}";
 
+    public static Parked OfEffect(Message effect, long nowMs) => new()
+    {
+        Message = effect,
+        Origin = OriginOf(Guid.Parse(effect.Effect.Id)),
+        ParkedMs = nowMs,
+        Lane = EffectLane,
+        Id = effect.Effect.Id,
+    };
+
     /// <summary>The name of its timer, if that is cancelled; see <see cref="Cleanup.CancelledTimers"/>.</summary>
     public string? FindCancelledTimer(IReadOnlyDictionary<string, long> timers) =>
         TurnIdentity.Of(this).TimerName is { } name && timers.TryGetValue(name, out var untilMs) && ParkedMs <= untilMs

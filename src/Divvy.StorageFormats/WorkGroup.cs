@@ -21,6 +21,16 @@ internal readonly record struct WorkGroup(string State, string Kind, string Clas
     /// <summary>A timer that should have fired.</summary>
     public const string Overdue = "overdue";
 
+    /// <summary>In the list of pending work: a timer that fires as soon as it can.</summary>
+    public const string Due = "due";
+
+    /// <summary>In the list of pending work: a timer whose time has not come.</summary>
+    public const string Scheduled = "scheduled";
+
+    /// <summary>In the list of pending work: the kind of a call that tells an entity of a result or a failure.
+    /// </summary>
+    public const string Handler = "handler";
+
     public const string Message = "message";
     public const string Timer = "timer";
     public const string Effect = "effect";

@@ -42,4 +42,7 @@ internal enum WorkInput
 
     /// <summary>An operator drops it, and says that its failure handler must not run.</summary>
     Discard,
+
+    /// <summary>An operator drops it while it is pending, and not parked.</summary>
+    Withdraw,
 }

@@ -10,7 +10,7 @@ internal readonly record struct WorkItem(WorkGroup Group, long SinceMs, long Cou
 {
     private static readonly long LatestMs = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
 
-    /// <summary>Null: the value is something else, or is malformed.</summary>
+    /// <summary>Null: the value is something else, is malformed, or is a dropped message.</summary>
     public static WorkItem? Of(string name, ReadOnlySpan<byte> bytes)
     {
         if (!Bookkeeping.IsWork(name) || ValueNames.Parse(name) is not var (type, kind, _))
@@ -21,7 +21,7 @@ internal readonly record struct WorkItem(WorkGroup Group, long SinceMs, long Cou
             {
                 ValueKind.Parked => OfParked(type, Parked.Parser.ParseFrom(bytes)),
                 ValueKind.Outbox => OfMessage(type, Envelope.Parser.ParseFrom(bytes)),
-                ValueKind.Effect => OfPending(WorkGroup.Effect, type, Message.Parser.ParseFrom(bytes), ""),
+                ValueKind.Effect => OfEffect(type, Message.Parser.ParseFrom(bytes)),
                 ValueKind.Bundle => OfBundles(type, BundleQueue.Parser.ParseFrom(bytes)),
                 _ => null,
             };
@@ -31,6 +31,13 @@ internal readonly record struct WorkItem(WorkGroup Group, long SinceMs, long Cou
             return null;
         }
     }
+
+    /// <summary>Null: it is malformed, or an operator has dropped it.</summary>
+    public static WorkItem? OfMessage(string type, Envelope envelope) =>
+        OfPending(WorkGroup.Message, type, envelope.Message, $"{envelope.Receiver?.Type}.");
+
+    /// <summary>Of an effect, or of the outcome that has taken its place. Null: it is malformed.</summary>
+    public static WorkItem? OfEffect(string type, Message effect) => OfPending(WorkGroup.Effect, type, effect, "");
 
     private static WorkItem? OfParked(string type, Parked parked)
     {
@@ -43,12 +50,9 @@ internal readonly record struct WorkItem(WorkGroup Group, long SinceMs, long Cou
         return new(group, Math.Clamp(parked.ParkedMs, 0, LatestMs));
     }
 
-    private static WorkItem? OfMessage(string type, Envelope envelope) =>
-        OfPending(WorkGroup.Message, type, envelope.Message, $"{envelope.Receiver?.Type}.");
-
     private static WorkItem? OfPending(string kind, string type, Message? message, string methodPrefix)
     {
-        if (message?.Invocation is null)
+        if (message?.Invocation is not { IsDropped: false })
             return null;
         var method = methodPrefix + MethodOf(message);
         var group = message.Attempts > 0

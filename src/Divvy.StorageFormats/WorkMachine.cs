@@ -26,6 +26,7 @@ internal static class WorkMachine
         WorkInput.Retry => work.Phase == WorkPhase.Parked ? WorkStep.Restart : WorkStep.Keep,
         WorkInput.Drop when work is { Phase: WorkPhase.Parked, HasFailureHandler: true } => WorkStep.HandleFailure,
         WorkInput.Drop or WorkInput.Discard => RemoveIf(work.Phase == WorkPhase.Parked),
+        WorkInput.Withdraw => Withdraw(work),
         _ => throw new ArgumentOutOfRangeException(nameof(input)),
     };
 
@@ -65,6 +66,17 @@ internal static class WorkMachine
         { Kind: WorkKind.Message, HasFailureHandler: true } => WorkStep.Keep,
         { Kind: WorkKind.Timer } or { Phase: WorkPhase.Parked } => WorkStep.Remove,
         _ => WorkStep.Keep,
+    };
+
+    private static WorkStep Withdraw(WorkState work) => work switch
+    {
+        // It may be the refund for work that the same command has dropped.
+        { Kind: WorkKind.Outcome } or { Phase: not (WorkPhase.Active or WorkPhase.Restarted) } => WorkStep.Keep,
+        { Kind: WorkKind.Timer, IsHalfDone: true } => WorkStep.Keep,
+        { HasFailureHandler: true } => WorkStep.HandleFailure,
+        // Only its receiver finds that out, when the operator's command has returned (E33).
+        { IsHalfDone: true } => WorkStep.Park,
+        _ => WorkStep.Remove,
     };
 
     private static WorkStep RemoveIf(bool isRemoved) => isRemoved ? WorkStep.Remove : WorkStep.Keep;

@@ -9,7 +9,7 @@ namespace Divvy.Cli.Values;
 /// <summary>The commands of <c>divvy entities</c> that drop parked work.</summary>
 internal static class DropCommands
 {
-    private const string NoHandler = "No failure handler will run.";
+    public const string NoHandler = "No failure handler will run.";
 
     public static Command Drop(AdminVerb verb)
     {
@@ -36,7 +36,7 @@ internal static class DropCommands
             DropAllAsync(call, filter, call.Parsed.GetValue(noHandler), cancel));
     }
 
-    private static Option<bool> NoHandlerOption() =>
+    public static Option<bool> NoHandlerOption() =>
         new("--no-handler") { Description = "Run no failure handler, so nothing is refunded or undone." };
 
     private static async Task DropAllAsync(

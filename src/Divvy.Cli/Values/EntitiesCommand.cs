@@ -20,7 +20,7 @@ internal static class EntitiesCommand
         {
             StatusCommands.Status(verb), StatusCommands.Exceptions(verb), List(verb), Show(verb),
             WorkCommands.Parked(verb), WorkCommands.Retrying(verb), Retry(verb), DropCommands.Drop(verb),
-            WorkCommands.RetryAll(verb), DropCommands.DropAll(verb),
+            WorkCommands.RetryAll(verb), DropCommands.DropAll(verb), PendingCommand.Create(verb),
             Timer(verb, "fire", "Fire a timer now.", "It fires now. A recurring timer then continues from now."),
             Timer(verb, "cancel", "Delete a timer.", "Cancelled."),
             ProjectionCommands.List(verb), ProjectionCommands.Rebuild(verb), ProjectionCommands.Adopt(verb),

@@ -57,6 +57,30 @@ internal sealed class EntityApi(AdminCall call)
         return count;
     }
 
+    public async Task<IReadOnlyList<WorkView>> CountPendingAsync((string, string?)[] query, CancellationToken cancel)
+    {
+        var total = new PendingPage([]);
+        do
+        {
+            var path = call.WithQuery("entities/pending", [.. query, ("from", total.Next)]);
+            total = total.Add(await RequireRouteAsync(call.Client.GetAsync<PendingPage>(path, cancel)));
+        }
+        while (total.Next is not null);
+        return total.Work;
+    }
+
+    public async Task<WorkDropped> DropPendingAsync((string, string?)[] query, CancellationToken cancel)
+    {
+        var total = new WorkDropped();
+        do
+        {
+            var path = call.WithQuery("entities/pending/drop", [.. query, ("from", total.Next)]);
+            total = total.Add(await RequireRouteAsync(call.Client.PostAsync<WorkDropped>(path, null, cancel)));
+        }
+        while (total.Next is not null);
+        return total;
+    }
+
     public Task<ValuesChanged> MoveCheckpointAsync(
         string action, string source, string partition, long? offset, CancellationToken cancel)
     {

@@ -116,11 +116,16 @@ internal static class ValueLineParser
             : throw new FormatException("\"expiresMs\" must be a Unix time in whole milliseconds");
 
     /// <summary>A time without a zone is rejected: it would depend on where the command runs.</summary>
+    public static bool TryParseTime(string? text, out DateTimeOffset time)
+    {
+        var iso = text?.Trim().ToUpperInvariant().Replace(' ', 'T').Replace("Z", "+00:00");
+        return DateTimeOffset.TryParseExact(iso, TimeFormats, CultureInfo.InvariantCulture, default, out time);
+    }
+
     private static long ReadTime(ref Utf8JsonReader reader)
     {
         var text = reader.TokenType == JsonTokenType.String ? reader.GetString()! : null;
-        var iso = text?.Trim().ToUpperInvariant().Replace(' ', 'T').Replace("Z", "+00:00");
-        return DateTimeOffset.TryParseExact(iso, TimeFormats, CultureInfo.InvariantCulture, default, out var time)
+        return TryParseTime(text, out var time)
             // 0 would mean that the value never expires.
             ? Math.Max(1, time.ToUnixTimeMilliseconds())
             : throw new FormatException(

@@ -58,7 +58,7 @@ internal static class WorkCommands
         Func<AdminCall, WorkFilter, CancellationToken, Task> change)
     {
         var filters = new FilterOptions();
-        var yes = new Option<bool>("--yes") { Description = "Do it. Without this, it only shows what matches." };
+        var yes = YesOption();
         return verb.InNamespace($"{action}-all", description, [.. filters.All, .. options, yes], async (call, cancel) =>
         {
             var api = new EntityApi(call);
@@ -81,10 +81,26 @@ internal static class WorkCommands
         });
     }
 
+    public static Option<bool> YesOption() =>
+        TypedOption.Flag("--yes", "Do it. Without this, it only shows what matches.");
+
+    public static Option<string?> ClassOption() => TypedOption.Text("--class", "CLASS", "Only work of this class.");
+
+    public static Option<string?> MethodOption() =>
+        TypedOption.Text("--method", "METHOD", "Only work for this method.");
+
+    /// <summary>An empty text, as from a variable that is not set, would match everything. Null: it is not given.
+    /// </summary>
+    public static string? ReadFilter(AdminCall call, Option<string?> option) => call.Parsed.GetValue(option) switch
+    {
+        "" => throw new CommandException(ExitCode.Usage, $"{option.Name} is empty"),
+        var text => text,
+    };
+
     private sealed class FilterOptions
     {
-        private readonly Option<string?> type = TypedOption.Text("--class", "CLASS", "Only work of this class.");
-        private readonly Option<string?> method = TypedOption.Text("--method", "METHOD", "Only work for this method.");
+        private readonly Option<string?> type = ClassOption();
+        private readonly Option<string?> method = MethodOption();
 
         private readonly Option<string?> cause =
             TypedOption.Text("--cause", "TYPE", "Only this cause, as 'divvy entities status' shows it.");
@@ -92,13 +108,6 @@ internal static class WorkCommands
         public IEnumerable<Symbol> All => [type, method, cause];
 
         public WorkFilter Read(AdminCall call, string state) =>
-            new(state, Read(call, type), Read(call, method), Read(call, cause));
-
-        /// <summary>An empty text, as from a variable that is not set, would match everything.</summary>
-        private static string Read(AdminCall call, Option<string?> option) => call.Parsed.GetValue(option) switch
-        {
-            "" => throw new CommandException(ExitCode.Usage, $"{option.Name} is empty"),
-            var text => text ?? "",
-        };
+            new(state, ReadFilter(call, type) ?? "", ReadFilter(call, method) ?? "", ReadFilter(call, cause) ?? "");
     }
 }

@@ -44,6 +44,8 @@ public static class AdminRules
     internal static readonly AccessRule RetryWork = OfEntities(AccessRole.Admin, "retry-all");
     internal static readonly AccessRule DropWork = OfEntities(AccessRole.Admin, "drop-all");
     internal static readonly AccessRule DropOne = OfEntities(AccessRole.Admin, "drop");
+    internal static readonly AccessRule CountPending = OfEntities(AccessRole.Operate, "pending", "from");
+    internal static readonly AccessRule DropPending = OfEntities(AccessRole.Admin, "drop-pending");
     internal static readonly AccessRule MoveCheckpoint = OfEntities(AccessRole.Admin, "move-checkpoint");
     internal static readonly AccessRule FireTimer = OfEntities(AccessRole.Admin, "fire-timer");
     internal static readonly AccessRule CancelTimer = OfEntities(AccessRole.Admin, "cancel-timer");

@@ -33,7 +33,7 @@ internal sealed class MonitoringReader(StoreReportRegistry registry, NamespaceSn
             [.. all.SelectMany(one => one.Classes).Distinct().Order(StringComparer.Ordinal)],
             WhyIncomplete(all),
             pauses.Count > 0 ? paused : null,
-            [.. WorkOf(all)],
+            [.. WorkOf(all.SelectMany(report => report.Work))],
             [.. MethodsOf(all)],
             [.. ProjectionsOf(all)],
             [.. ReadExceptions().Select(one => new FailureView(one.Class, one.Method, one.Type, one.Count, one.Last))])
@@ -77,8 +77,8 @@ internal sealed class MonitoringReader(StoreReportRegistry registry, NamespaceSn
         report.Owner, report.Connections, report.MaxConnections, report.Bytes, report.LiveRows, report.DeadRows,
         report.Replicas, report.IsSynchronous);
 
-    private static IEnumerable<WorkView> WorkOf(List<EntitiesReport> all) =>
-        from one in all.SelectMany(report => report.Work)
+    public static IEnumerable<WorkView> WorkOf(IEnumerable<WorkCount> counts) =>
+        from one in counts
         group one by (one.State, one.Kind, one.Class, one.Method, one.Cause) into same
         let key = same.Key
         let count = same.Sum(one => one.Count)

@@ -52,7 +52,7 @@ internal sealed class EntityGuards : IRequestGuards<EntityRequest>
     {
         foreach (var message in delivery.Messages)
         {
-            yield return Find(type, message.Invocation?.Method);
+            yield return Find(type, message.Invocation?.SentMethod);
             if (message.OnFailure is { } handler)
                 yield return Find(delivery.Sender?.Type ?? "", handler.Method);
         }

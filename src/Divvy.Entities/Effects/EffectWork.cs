@@ -146,16 +146,8 @@ internal sealed class EffectWork(
 
     private void Park(ShardTransaction transaction, Address entity, Message failed)
     {
-        var id = failed.Effect.Id;
-        var parked = new Parked
-        {
-            Message = failed,
-            Origin = Parked.OriginOf(Guid.Parse(id)),
-            ParkedMs = context.NowMs,
-            Lane = Parked.EffectLane,
-            Id = id,
-        };
-        var name = ValueNames.Of(entity.Type, ValueKind.Parked, Parked.IdOf(id));
+        var parked = Parked.OfEffect(failed, context.NowMs);
+        var name = ValueNames.Of(entity.Type, ValueKind.Parked, Parked.IdOf(parked.Id));
         transaction.Store(new(entity.Key, name), new(parked.ToByteArray(), 0));
     }
 

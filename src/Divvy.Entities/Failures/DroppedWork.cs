@@ -12,10 +12,14 @@ namespace Divvy.Entities;
 /// <param name="parked">The work.</param>
 internal sealed class DroppedWork(EntityContext context, ShardTransaction transaction, Address entity, Parked parked)
 {
-    private const string Reason = "An operator has dropped the work.";
+    public const string Reason = "An operator has dropped the work.";
 
     private readonly Message work = parked.Message;
     private readonly WorkKind kind = WorkState.OfParked(parked).Kind;
+
+    /// <summary>What the handler of any dropped work is told.</summary>
+    public static FinalFailure FailureOf(Message work) =>
+        new() { Message = Reason, Attempts = work.Attempts, IsCancelled = true };
 
     /// <summary>False: the entity has ended the work already.</summary>
     /// <exception cref="ShardStoreException">The call is too large, or the outbox is full.</exception>
@@ -44,14 +48,11 @@ internal sealed class DroppedWork(EntityContext context, ShardTransaction transa
     private bool HasTimerEnded() => transaction.Contains(Erasure.KeyOf(entity.Type, entity.Key))
         || Cleanup.Parser.ParseFrom(transaction.Find(KeyOf(ValueKind.Cleanup))?.Bytes ?? []).Cancels(parked);
 
-    private FinalFailure DescribeFailure() => new()
+    private FinalFailure DescribeFailure() => FailureOf(work) with
     {
         EffectId = parked.EffectId ?? Guid.Empty,
-        Message = Reason,
-        Attempts = work.Attempts,
         // A version without journals has not recorded whether the turn made calls.
         MayHaveRun = kind == WorkKind.Effect || !parked.IsJournaled || HasJournal(),
-        IsCancelled = true,
     };
 
     private bool HasJournal() =>

@@ -28,8 +28,8 @@ public sealed partial record FinalFailure
     /// message or timer, it is true if the calls of any attempt may have changed other entities.</summary>
     public bool MayHaveRun { get; init; }
 
-    /// <summary>Whether the entity has cancelled the effect, or an operator has dropped the parked message, timer or
-    /// effect. Check <see cref="MayHaveRun"/> too, because dropped work may have taken effect.</summary>
+    /// <summary>Whether the entity has cancelled the effect, or an operator has dropped the message, timer or effect.
+    /// Check <see cref="MayHaveRun"/> too, because dropped work may have taken effect.</summary>
     public bool IsCancelled { get; init; }
 
     /// <summary>The serialized members of a declared exception. Use <see cref="As{TException}"/> to read them.

@@ -92,6 +92,14 @@ internal sealed class EntityShard : IShardWorker
     public bool CallFailureHandler(ShardTransaction transaction, Address entity, Parked parked, long command) =>
         new DroppedWork(Context, transaction, entity, parked).CallHandler(command);
 
+    public Task<OperatorResponse> ReviewAsync(OperatorPending order, IEnumerable<StateEntry> entries)
+    {
+        var selection = new PendingSelection(order, Context.NowMs);
+        return order.Drops
+            ? new PendingDrops(Context, shard, Turns, selection).DropAsync(entries)
+            : selection.CountAsync(shard, entries);
+    }
+
     public void Tick()
     {
         Turns.Activations.Tick();

@@ -18,6 +18,9 @@ internal sealed class BundleWork(EntityContext context, OpenShard shard, Address
     /// <summary>Fits into the reserve of a full store (<see cref="SpaceUse.MaxReserveBytes"/>).</summary>
     private static readonly StepSize small = new(Changes: 6, Bytes: 4 * 1024);
 
+    /// <summary>The bundles that the step has taken its messages from.</summary>
+    private readonly Dictionary<StateKey, byte[]?> read = [];
+
     /// <summary>Moves some messages. False: the outbox has no room.</summary>
     /// <exception cref="ShardStoreException">The store has failed, or the shard has left.</exception>
     public async Task<bool> StepAsync(StoredValue storedQueue)
@@ -80,7 +83,9 @@ internal sealed class BundleWork(EntityContext context, OpenShard shard, Address
         for (; queue.First < queue.Next && changes < size.Changes; changes++)
         {
             // An operator can have deleted it.
-            var stored = shard.Read(MessageBundles.KeyOf(sender, queue.First));
+            var key = MessageBundles.KeyOf(sender, queue.First);
+            var stored = shard.Read(key);
+            read[key] = stored?.Bytes;
             var envelopes = stored is null ? [] : MessageBundles.Unpack(stored).Envelopes;
             for (; queue.Taken < envelopes.Count; queue.Taken++)
             {
@@ -103,6 +108,9 @@ internal sealed class BundleWork(EntityContext context, OpenShard shard, Address
     {
         var queue = MessageBundles.ReadQueue(transaction.Find(MessageBundles.QueueKeyOf(sender)));
         if (queue.First != before.First || queue.Taken != before.Taken)
+            return;
+        // An operator has dropped some of the messages since they were read.
+        if (read.Any(bundle => !Resident.AreEqual(transaction.Find(bundle.Key)?.Bytes, bundle.Value)))
             return;
         Outbox.Append(context, transaction, sender, messages, []);
         for (; queue.First < after.First; queue.First++)

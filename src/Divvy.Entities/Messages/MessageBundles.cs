@@ -74,6 +74,15 @@ internal sealed class MessageBundles
             transaction.Remove(QueueKeyOf(sender));
     }
 
+    /// <summary>Compresses a bundle, which must not happen under a shard's lock.</summary>
+    public static byte[] Pack(Bundle bundle)
+    {
+        using var packed = new MemoryStream();
+        using (var output = new BrotliStream(packed, CompressionLevel.Fastest))
+            output.Write(bundle.ToByteArray());
+        return packed.ToArray();
+    }
+
     public static Bundle Unpack(StoredValue stored)
     {
         using var input = new BrotliStream(new MemoryStream(stored.Bytes), CompressionMode.Decompress);
@@ -113,10 +122,7 @@ internal sealed class MessageBundles
 
     private void Add(Bundle bundle, int limit)
     {
-        using var packed = new MemoryStream();
-        using (var output = new BrotliStream(packed, CompressionLevel.Fastest))
-            output.Write(bundle.ToByteArray());
-        bundles.Add(packed.ToArray());
+        bundles.Add(Pack(bundle));
         if (bundles.Count > MaxBundles || bundles.Sum(one => one.Length) > ValueMethods.MaxBytes)
         {
             throw new ShardStoreException(

@@ -22,7 +22,7 @@ internal sealed class MessageSource(Delivery delivery, int index, string sender,
 
     public static readonly TimeSpan ProbeAfter = TimeSpan.FromSeconds(30);
 
-    private readonly Message message = delivery.Messages[index];
+    private readonly Message message = AsSent(delivery.Messages[index]);
 
     /// <summary>The mark as it was when the turn began.</summary>
     private Mark? mark;
@@ -61,7 +61,9 @@ internal sealed class MessageSource(Delivery delivery, int index, string sender,
         if (IsRepeat)
             return new();
         var age = TimeSpan.FromMilliseconds(turn.Context.NowMs - delivery.SentMs);
-        return age.Duration() < MaxAge ? null : EntityReply.Failed(
+        if (age.Duration() < MaxAge)
+            return invocation.IsDropped ? Drop(turn, view) : null;
+        return EntityReply.Failed(
             Outcome.Unavailable, $"The delivery is {age.TotalSeconds:0} s old, or the clocks differ by that much.");
     }
 
@@ -95,5 +97,25 @@ internal sealed class MessageSource(Delivery delivery, int index, string sender,
         {
             turn.Changes.SetDue(ValueKind.Mark, sender, next, context.ExpiryAfter(ProbeAfter, turn.Key));
         }
+    }
+
+    private static Message AsSent(Message delivered)
+    {
+        if (delivered.Invocation is not { IsDropped: true } dropped)
+            return delivered;
+        var sent = delivered.Clone();
+        sent.Invocation.Method = dropped.SentMethod;
+        return sent;
+    }
+
+    /// <summary>Ends a message that an operator has dropped at its sender (<see cref="PendingDrops"/>). The mark moves
+    /// as after a last attempt, so no delivery that is still in flight can apply it.</summary>
+    private EntityReply Drop(EntityTurn turn, scoped in ShardView view)
+    {
+        var journal = new StoredJournal(turn.Key, Identity.JournalName(turn.Type));
+        Withdraw(turn, isHalfDone: view.Ahead(journal.PageAt(0)) is not null, skipsHandler: false);
+        var reply = EntityReply.Failed(Outcome.MethodFailed, DroppedWork.Reason);
+        Remove(turn, reply);
+        return reply;
     }
 }

@@ -174,9 +174,10 @@ internal sealed partial class DueWork(EntityContext context, OpenShard shard, Tu
                 transaction.Remove(key);
             if (reply.OwesOutcome)
                 MarkProbe.ExpectOutcome(context, transaction, own, envelopes[0]);
-            if (!reply.WasAttempted || !transaction.Contains(queued[reply.Delivered].Key))
+            if (!reply.WasAttempted || transaction.Find(queued[reply.Delivered].Key) is not { } current)
                 return;
-            var failed = envelopes[reply.Delivered];
+            // An operator can have dropped it during the attempt, which must not be undone.
+            var failed = Envelope.Parser.ParseFrom(current.Memory.Span);
             failed.Message = FailedAttempts.Add(failed.Message, reply, context.NowMs);
             // That attempt has derived its identifiers without the cause, so the next one must too.
             if (reply.Protocol < EntityRequest.SeedsProtocol)

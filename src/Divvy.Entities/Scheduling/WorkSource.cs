@@ -9,6 +9,9 @@ namespace Divvy.Entities;
 /// and a subclass knows where its work is stored (E22 in docs/design/entities.md).</summary>
 internal abstract class WorkSource : ITurnSource
 {
+    /// <summary>What operators see as the type of the failure of work that was ended half done.</summary>
+    protected const string HalfDoneCause = "HalfDone";
+
     public virtual Invocation Invocation => Message.Invocation;
 
     public abstract TurnIdentity Identity { get; }
@@ -104,6 +107,33 @@ internal abstract class WorkSource : ITurnSource
         call.Cause = cause;
         turn.Changes.CutJournal(Identity, pages: 0);
         turn.Changes.Send(new() { Receiver = SenderOf(turn), Message = call });
+    }
+
+    /// <summary>Ends work that an operator has dropped before it was parked. Unless the step is to keep it, the caller
+    /// takes it out of its queue.</summary>
+    protected WorkStep Withdraw(EntityTurn turn, bool isHalfDone, bool skipsHandler)
+    {
+        var state = State with { IsHalfDone = isHalfDone };
+        if (skipsHandler)
+            state = state with { HasFailureHandler = false };
+        var step = WorkMachine.Next(state, WorkInput.Withdraw);
+        if (step is WorkStep.Keep or WorkStep.Remove)
+            return step;
+        var told = DroppedWork.FailureOf(Message) with { MayHaveRun = isHalfDone };
+        var call = step == WorkStep.HandleFailure ? Message.OnFailure.ToMessage(told.ToBytes(), Message) : null;
+        if (call is not null && turn.Context.CanStore(call))
+        {
+            HandOver(turn, call, turn.CauseOf("failure"));
+            return step;
+        }
+
+        if (isHalfDone)
+            TurnCalls.LeaveLane(turn, Identity);
+        var error = isHalfDone
+            ? $"{HalfDoneCause}: {DroppedWork.Reason} An attempt had changed other entities."
+            : $"{DroppedWork.Reason} The call of its failure handler is too large.";
+        Park(turn, new(Message) { Error = error }, isHalfDone);
+        return WorkStep.Park;
     }
 
     protected void Park(EntityTurn turn, Message failed, bool isHalfDone)

@@ -50,23 +50,28 @@ internal static class TimerPolicy
         && now - DueOf(timer) > missedAfter;
 
     /// <summary>The occurrence after the one that is due; null: the timer fires once.</summary>
-    public static DateTimeOffset? Next(StoredTimer timer, DateTimeOffset now)
+    /// <param name="timer">The timer.</param>
+    /// <param name="now">The current time.</param>
+    /// <param name="dropsMissed">It is after <paramref name="now"/>, whatever the schedule says about missed ones.
+    /// </param>
+    public static DateTimeOffset? Next(StoredTimer timer, DateTimeOffset now, bool dropsMissed = false)
     {
         if (timer.Schedule is not { } schedule)
             return null;
         var due = DueOf(timer);
         // The clock can have been set back while the occurrence was running.
-        var after = schedule.Missed == (int)MissedOccurrences.FireAll || now < due ? due
-            : IsSkipped(timer, now) ? now - missedAfter
+        var after = (schedule.Missed == (int)MissedOccurrences.FireAll && !dropsMissed) || now < due ? due
+            : IsSkipped(timer, now) && !dropsMissed ? now - missedAfter
             : now;
         var phase = schedule.IntervalTicks > 0 ? (after - due).Ticks % schedule.IntervalTicks : 0;
         return First(schedule, after.AddTicks(-phase));
     }
 
     /// <summary>The timer as it is after the occurrence that is due; null: it fires once.</summary>
-    public static StoredTimer? Advance(StoredTimer timer, DateTimeOffset now)
+    public static StoredTimer? Advance(StoredTimer timer, DateTimeOffset now, bool dropsMissed = false)
     {
-        if (Next(timer, now) is not { } next || (timer.Successor is not null && next.UtcTicks > timer.UntilTicks))
+        if (Next(timer, now, dropsMissed) is not { } next
+            || (timer.Successor is not null && next.UtcTicks > timer.UntilTicks))
             return timer.Successor;
         var following = new StoredTimer(timer) { DueTicks = next.UtcTicks, ShiftedTicks = 0 };
         following.Message.Attempts = 0;

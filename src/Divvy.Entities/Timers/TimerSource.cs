@@ -11,9 +11,6 @@ namespace Divvy.Entities;
 /// <param name="known">The timer, if a turn ends it. The source is then not that of a turn.</param>
 internal sealed class TimerSource(string name, StoredTimer? known = null) : WorkSource
 {
-    /// <summary>What operators see as the type of the failure.</summary>
-    private const string HalfDoneCause = "HalfDone";
-
     private readonly bool isEnded = known is not null;
     private StoredTimer timer = known!;
 
@@ -85,6 +82,16 @@ internal sealed class TimerSource(string name, StoredTimer? known = null) : Work
         Park(turn, failed, isHalfDone: true);
     }
 
+    /// <summary>Ends the occurrences that are due until a time without running them. A recurring timer stays.
+    /// </summary>
+    public WorkStep Drop(EntityTurn turn, DateTimeOffset until, bool isHalfDone, bool skipsHandler)
+    {
+        var step = Withdraw(turn, isHalfDone, skipsHandler);
+        if (step != WorkStep.Keep)
+            Advance(turn, until, dropsMissed: true);
+        return step;
+    }
+
     public override EntityReply? Begin(EntityTurn turn, scoped in ShardView view)
     {
         var (context, key) = (turn.Context, turn.KeyOf(ValueKind.Timer, name));
@@ -134,9 +141,9 @@ internal sealed class TimerSource(string name, StoredTimer? known = null) : Work
     private bool IsDropped(EntityTurn turn) =>
         turn.Context.Store.Dropped.Overlaps([turn.Type, $"{turn.Type}.{Invocation.Method}"]);
 
-    private void Advance(EntityTurn turn, DateTimeOffset now)
+    private void Advance(EntityTurn turn, DateTimeOffset now, bool dropsMissed = false)
     {
-        Following = TimerPolicy.Advance(timer, now);
+        Following = TimerPolicy.Advance(timer, now, dropsMissed);
         if (Following is not { } following)
         {
             turn.Changes.Delete(ValueKind.Timer, name);

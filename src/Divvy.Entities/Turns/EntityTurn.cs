@@ -70,8 +70,12 @@ public sealed class EntityTurn
     /// <summary>It was interrupted, and runs in the place of the turn that has found its mark.</summary>
     internal bool IsResumed { get; set; }
 
-    /// <summary>It only reads, and the interrupted turn before it cannot finish now.</summary>
+    /// <summary>It only reads or looks for the mark itself, and the interrupted turn before it cannot finish now.
+    /// </summary>
     internal bool IgnoresBegunMark { get; set; }
+
+    /// <inheritdoc cref="ShardTransaction.IsOfOperator"/>
+    internal bool IsOfOperator { get; set; }
 
     /// <summary>Its last commit has to remove a <see cref="BegunMark"/>.</summary>
     internal bool HasBegunMark => IsResumed || calls?.HasMark == true;

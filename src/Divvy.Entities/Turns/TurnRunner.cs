@@ -277,6 +277,7 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
             RejectIfFull(turn, ValueKind.Parked, "parked items");
         turn.Dependency = activation.Pending = shard.Write(turn.Key, transaction =>
         {
+            transaction.IsOfOperator = turn.IsOfOperator;
             turn.Source.ThrowIfDropped(turn, transaction);
             var current = turn.IsOfFormerIncarnation ? null : transaction.Find(new(turn.Key, turn.Type));
             if (HasFailed(turn.Dependency) || !Resident.AreEqual(current?.Bytes, stored?.Bytes))

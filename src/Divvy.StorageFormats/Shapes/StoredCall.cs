@@ -13,7 +13,7 @@ internal sealed record StoredCall(string Sender, string Receiver, Message Messag
         {
             var (effectClass, method) = EffectNames.Split(Message.Invocation);
             return method == Message.Invocation.Method
-                ? (PlaceKind.Arguments, Receiver, method)
+                ? (PlaceKind.Arguments, Receiver, Message.Invocation.SentMethod)
                 : (PlaceKind.Effect, effectClass, method);
         }
     }

@@ -45,7 +45,7 @@ internal static class OlderRelease
 
     private static async Task<IResult> RespondAsync(ValueCluster cluster, HttpRequest request)
     {
-        if (request.Path.Value!.EndsWith("/drop-one", StringComparison.Ordinal))
+        if (request.Path.Value!.EndsWith("/drop-one", StringComparison.Ordinal) || request.Path.Value.Contains("/pending", StringComparison.Ordinal))
             return Results.Problem($"POST {request.Path} is not part of the API: see /openapi/v1.json", statusCode: 404);
         if (request.Query.ContainsKey("no-handler"))
             return Results.Problem("'no-handler' is not a parameter: use class, method, cause, until, from", statusCode: 400);

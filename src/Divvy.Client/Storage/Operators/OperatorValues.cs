@@ -44,6 +44,7 @@ internal sealed class OperatorValues(ShardHost host, RawValues values)
                 { Check: { } check } => Check(check.Values),
                 { Work: { } work } => await WorkAsync(range, work).ConfigureAwait(false),
                 { Drop: { } drop } => await OperatorDrops.DropAsync(values.Require(range), drop).ConfigureAwait(false),
+                { Pending: { } order } => await ReviewAsync(range, order, cancellationToken).ConfigureAwait(false),
                 { Timer: { } timer } => await ChangeTimerAsync(range, timer).ConfigureAwait(false),
                 { Rewrite: { } order } => await RewriteAsync(range, order, cancellationToken).ConfigureAwait(false),
                 _ => Failed(OperatorOutcome.Rejected, "it does not know this operation and needs an upgrade"),
@@ -140,6 +141,22 @@ internal sealed class OperatorValues(ShardHost host, RawValues values)
         response.Next = CursorAfter(page, range);
         if (order.Action == OperatorWork.Types.Action.List)
             response.Values.AddRange(page.Entries.Select(MessageOf));
+        return response;
+    }
+
+    /// <summary>It scans all values, because no index has both the timers and their methods. It changes no state.
+    /// </summary>
+    private async Task<OperatorResponse> ReviewAsync(
+        HashRange range, OperatorPending order, CancellationToken cancellationToken)
+    {
+        var worker = values.Require(range).Worker ?? throw new ArgumentException("it hosts no entities");
+        if (order.Drops && worker.IsActive)
+            return new() { Outcome = OperatorOutcome.Done, NeedsPause = true };
+        var page = await values.ScanAsync(range, order.From, cancellationToken).ConfigureAwait(false);
+        var entries = page.Entries.Where(entry => order.Key is "" || entry.Key.Key == order.Key);
+        var response = await worker.ReviewAsync(order, entries).ConfigureAwait(false);
+        var next = CursorAfter(page, range);
+        response.Next = order.Key is not "" && OperatorProtocol.HashOf(next) > KeyHash.Of(order.Key) ? "" : next;
         return response;
     }
 

@@ -43,6 +43,10 @@ internal interface IShardWorker
     /// <exception cref="ShardStoreException">The call is too large, or finds no room.</exception>
     bool CallFailureHandler(ShardTransaction transaction, Address entity, Parked parked, long command);
 
+    /// <summary>Counts or drops the matching pending work among some stored values, for an operator.</summary>
+    /// <exception cref="ShardStoreException">The store has failed, or the shard has left.</exception>
+    Task<OperatorResponse> ReviewAsync(OperatorPending order, IEnumerable<StateEntry> entries);
+
     /// <summary>Called once a second.</summary>
     void Tick();
 

@@ -68,7 +68,7 @@ internal sealed class DropAdmin(AdminServices services, bool skipsHandler)
         }
     }
 
-    private static WorkDropped CountsOf(OperatorResponse response) =>
+    public static WorkDropped CountsOf(OperatorResponse response) =>
         new(response.Changed, null, response.Handlers, response.Kept, response.Kept > 0 ? response.WhyKept : null);
 
     private static bool IsOfOlderOwner(AdminException failure) =>

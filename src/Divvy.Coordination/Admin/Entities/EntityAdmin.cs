@@ -137,32 +137,37 @@ internal sealed class EntityAdmin(AdminServices services)
         UntilMs = filter.UntilMs,
     };
 
+    /// <summary>Sends an order for parked or other listed work to one owner after the other.</summary>
+    public Task<string?> WalkAsync(
+        string space, OperatorWork order, string? from, Func<OperatorResponse, bool> take, CancellationToken cancel) =>
+        WalkAsync(space, cursor => new() { Work = new(order) { From = cursor } }, from, take, cancel);
+
     /// <summary>Sends an order to one owner after the other, and returns where to continue; null: nowhere.</summary>
     /// <param name="space">The namespace.</param>
-    /// <param name="order">The order. Repeating it does no harm.</param>
+    /// <param name="requestAt">Makes the order for a cursor. Repeating it does no harm.</param>
     /// <param name="from">The cursor of an earlier call; null: the start.</param>
     /// <param name="take">Gets each response, and returns whether it wants more.</param>
     /// <param name="cancellationToken">Cancels it.</param>
     public async Task<string?> WalkAsync(
         string space,
-        OperatorWork order,
+        Func<string, OperatorRequest> requestAt,
         string? from,
         Func<OperatorResponse, bool> take,
         CancellationToken cancellationToken)
     {
-        order.From = string.IsNullOrEmpty(from) ? OperatorProtocol.CursorAt(0) : ValueCursor.Decode(from);
+        var cursor = string.IsNullOrEmpty(from) ? OperatorProtocol.CursorAt(0) : ValueCursor.Decode(from);
         var began = services.Time.GetTimestamp();
         using var call = new OwnerCall(services, space, cancellationToken);
         while (true)
         {
-            var hash = OperatorProtocol.HashOf(order.From)!.Value;
-            var response = await call.SendAsync(hash, new() { Work = order }, isIdempotent: true).ConfigureAwait(false);
+            var hash = OperatorProtocol.HashOf(cursor)!.Value;
+            var response = await call.SendAsync(hash, requestAt(cursor), isIdempotent: true).ConfigureAwait(false);
             var wantsMore = take(response);
             if (response.Next is "")
                 return null;
             if (!wantsMore || services.Time.GetElapsedTime(began) >= PageTime)
                 return ValueCursor.Encode(response.Next);
-            order.From = response.Next;
+            cursor = response.Next;
         }
     }
 }

@@ -1,5 +1,6 @@
 using Divvy.Access.Roles;
 using Divvy.Coordination.Monitoring;
+using Divvy.Rpc.Sharding;
 using Divvy.StorageFormats;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -18,8 +19,10 @@ internal sealed class EntityEndpoints(AdminServices services)
     private const string NoHandler = "no-handler";
 
     private static readonly string[] FilterParameters = ["class", "method", "cause", "until", "from"];
+    private static readonly string[] PendingParameters = ["kind", "class", "method", "key", "until", "from"];
 
     private readonly EntityAdmin entities = new(services);
+    private readonly PendingAdmin pending = new(services);
 
     public void Map(RouteGroupBuilder group)
     {
@@ -46,6 +49,14 @@ internal sealed class EntityEndpoints(AdminServices services)
                 + " no-handler=true. Continue with from=next.");
         group.MapPost("/entities/parked/drop-one", DropAsync).Describe<WorkDropped>(
             AdminRules.DropOne, Tag, "Drops one parked item, and runs its failure handler unless no-handler=true.");
+        group.MapGet("/entities/pending", CountPendingAsync).Describe<PendingPage>(
+            AdminRules.CountPending, Tag,
+            "Counts the stored messages, effects and timers that are not parked, up to the Unix time until= in ms."
+                + " Continue with from=next.");
+        group.MapPost("/entities/pending/drop", DropPendingAsync).Describe<WorkDropped>(
+            AdminRules.DropPending, Tag,
+            "Drops the pending work of a kind and a class in a paused namespace, and runs its failure handlers unless"
+                + " no-handler=true. Continue with from=next.");
         MapTimer(group, "fire", AdminRules.FireTimer, "Fires a timer now.");
         MapTimer(group, "cancel", AdminRules.CancelTimer, "Cancels a timer.");
     }
@@ -67,12 +78,29 @@ internal sealed class EntityEndpoints(AdminServices services)
         return new(WorkGroup.Parked, type ?? "", method ?? "", cause ?? "", Number(until, "until") ?? 0);
     }
 
-    private DropAdmin Drops(string? noHandler) => noHandler switch
+    private static OperatorPending PendingOf(WorkFilter filter, string? kind, string? key, string? until)
     {
-        null or "false" => new(services, skipsHandler: false),
-        "true" => new(services, skipsHandler: true),
+        // 0 would match everything.
+        if (until is not null && filter.UntilMs <= 0)
+            throw AdminException.BadRequest($"until '{until}' is not a Unix time in milliseconds");
+        return new()
+        {
+            Kind = kind ?? "",
+            Class = filter.Class,
+            Method = filter.Method,
+            Key = key ?? "",
+            UntilMs = filter.UntilMs,
+        };
+    }
+
+    private static bool SkipsHandler(string? noHandler) => noHandler switch
+    {
+        null or "false" => false,
+        "true" => true,
         _ => throw AdminException.BadRequest($"{NoHandler} '{noHandler}' is not true or false"),
     };
+
+    private DropAdmin Drops(string? noHandler) => new(services, SkipsHandler(noHandler));
 
     private MonitoringReader Monitor(string space) => services.History.Monitor(services.Find(space));
 
@@ -131,6 +159,27 @@ internal sealed class EntityEndpoints(AdminServices services)
         var dropped = await Drops(noHandler)
             .DropAsync(ns, Required(@class, "class"), Required(key, "key"), Required(id, "id"), http.RequestAborted)
             .ConfigureAwait(false);
+        return Results.Json(dropped, EntityJson.Default.WorkDropped);
+    }
+
+    private async Task<IResult> CountPendingAsync(
+        string ns, string? kind, string? @class, string? method, string? key, string? until, string? from,
+        HttpContext http)
+    {
+        CheckParameters(http.Request, PendingParameters);
+        var order = PendingOf(FilterOf(http.Request, @class, method, cause: null, until), kind, key, until);
+        var page = await pending.CountAsync(ns, order, from, http.RequestAborted).ConfigureAwait(false);
+        return Results.Json(page, EntityJson.Default.PendingPage);
+    }
+
+    private async Task<IResult> DropPendingAsync(
+        string ns, string? kind, string? @class, string? method, string? key, string? until, string? from,
+        [FromQuery(Name = NoHandler)] string? noHandler, HttpContext http)
+    {
+        CheckParameters(http.Request, [.. PendingParameters, NoHandler]);
+        var order = PendingOf(FilterOf(http.Request, @class, method, cause: null, until), kind, key, until);
+        order.SkipsHandler = SkipsHandler(noHandler);
+        var dropped = await pending.DropAsync(ns, order, from, http.RequestAborted).ConfigureAwait(false);
         return Results.Json(dropped, EntityJson.Default.WorkDropped);
     }
 

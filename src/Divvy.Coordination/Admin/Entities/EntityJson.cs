@@ -14,4 +14,5 @@ namespace Divvy.Coordination.Admin;
 [JsonSerializable(typeof(WorkPage))]
 [JsonSerializable(typeof(WorkChanged))]
 [JsonSerializable(typeof(WorkDropped))]
+[JsonSerializable(typeof(PendingPage))]
 internal sealed partial class EntityJson : JsonSerializerContext;

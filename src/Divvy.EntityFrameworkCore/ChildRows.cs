@@ -18,29 +18,18 @@ internal static class ChildRows
     }
 
     /// <summary>Runs the mapping of an existing row.</summary>
-    /// <exception cref="InvalidOperationException">It has set children that were not loaded.</exception>
-    public static void Update(EntityEntry row, Action map)
+    public static void Update(EntityEntry row, NavigationProbe probe, Action map)
     {
-        var navigations = NavigationsBelow(row)
-            .ConvertAll(one => (one, one.CurrentValue, ChildrenOf(one), Watch(one)));
+        var navigations = NavigationsBelow(row);
+        var stored = navigations.ConvertAll(one => (one.Entry, ChildrenOf(one.Entry)));
         var parts = PartsOf(row.Context, row.Entity);
-        map();
+        probe.Run(navigations, map);
         parts.ExceptWith(PartsOf(row.Context, row.Entity));
         Remove(row.Context, parts);
-        foreach (var (navigation, container, before, watch) in navigations)
+        foreach (var (navigation, before) in stored)
         {
             var after = ChildrenOf(navigation);
             var hasAdded = !after.IsSubsetOf(before);
-            var isReplaced = container is not null && container != navigation.CurrentValue;
-            if (!navigation.IsLoaded && (hasAdded || isReplaced || WasCleared(watch)))
-            {
-                var (owner, name) = (navigation.EntityEntry, navigation.Metadata.Name);
-                var include = owner.Entity == row.Entity ? "Include" : "ThenInclude";
-                throw new InvalidOperationException(
-                    $"The mapping sets {owner.Metadata.DisplayName()}.{name}, whose stored rows would remain. Add"
-                        + $" {include}(row => row.{name}) to the first argument of ToEntityFramework.");
-            }
-
             // Entity Framework deletes replaced children only if their relationship is required and cascades.
             if (navigation.Metadata is INavigation { ForeignKey: var key } && !DeletesOrphans(key)
                 && (hasAdded || key.DependentToPrincipal is null))
@@ -84,6 +73,25 @@ internal static class ChildRows
 
     /// <summary>Adds the rows that are loaded from now on, as by a lazy-loading proxy, until it is disposed.</summary>
     public static IDisposable NoteQueried(DbContext context, HashSet<object> known) => new QueriedRows(context, known);
+
+    /// <summary>The navigations to children that a row and its loaded descendants have, with their paths.</summary>
+    public static List<(NavigationEntry Entry, string Path)> NavigationsBelow(EntityEntry row)
+    {
+        HashSet<object> seen = new([row.Entity], ReferenceEqualityComparer.Instance);
+        var all = NavigationsOf(row, "").ToList();
+        for (var index = 0; index < all.Count; index++)
+        {
+            var (navigation, path) = all[index];
+            var children = IsToChild(navigation.Metadata) ? ChildrenOf(navigation).Where(seen.Add) : [];
+            all.AddRange([.. children.SelectMany(child => NavigationsOf(row.Context.Entry(child), $"{path}."))]);
+        }
+
+        return all;
+
+        static IEnumerable<(NavigationEntry Entry, string Path)> NavigationsOf(EntityEntry entry, string prefix) =>
+            entry.Navigations.Where(one => one.Metadata is ISkipNavigation || IsToChild(one.Metadata))
+                .Select(one => (one, prefix + one.Metadata.Name));
+    }
 
     /// <summary>The descendants of a row whose relationship is optional only because their class has no member for it.
     /// Entity Framework would keep them without a parent.</summary>
@@ -129,45 +137,8 @@ internal static class ChildRows
         }
     }
 
-    /// <summary>A list that is cleared invalidates its enumerators, even if it was empty. Those from its interfaces
-    /// do not belong to an empty list, so this takes its own.</summary>
-    private static IEnumerator? Watch(NavigationEntry navigation) =>
-        navigation is { IsLoaded: false, CurrentValue: IList { Count: 0 } list }
-            ? list.GetType().GetMethod(nameof(list.GetEnumerator), Type.EmptyTypes)?.Invoke(list, null) as IEnumerator
-            : null;
-
-    private static bool WasCleared(IEnumerator? watch)
-    {
-        try
-        {
-            watch?.MoveNext();
-            return false;
-        }
-        catch (InvalidOperationException)
-        {
-            return true;
-        }
-    }
-
     private static bool DeletesOrphans(IForeignKey key) =>
         key is { IsRequired: true, DeleteBehavior: DeleteBehavior.Cascade or DeleteBehavior.ClientCascade };
-
-    /// <summary>The navigations to children that a row and its loaded descendants have.</summary>
-    private static List<NavigationEntry> NavigationsBelow(EntityEntry row)
-    {
-        HashSet<object> seen = new([row.Entity], ReferenceEqualityComparer.Instance);
-        var all = NavigationsOf(row).ToList();
-        for (var index = 0; index < all.Count; index++)
-        {
-            var children = IsToChild(all[index].Metadata) ? ChildrenOf(all[index]).Where(seen.Add) : [];
-            all.AddRange([.. children.SelectMany(child => NavigationsOf(row.Context.Entry(child)))]);
-        }
-
-        return all;
-
-        static IEnumerable<NavigationEntry> NavigationsOf(EntityEntry entry) =>
-            entry.Navigations.Where(one => one.Metadata is ISkipNavigation || IsToChild(one.Metadata));
-    }
 
     private static bool IsToChild(INavigationBase navigation) =>
         navigation is INavigation { IsOnDependent: false, ForeignKey.IsOwnership: false };

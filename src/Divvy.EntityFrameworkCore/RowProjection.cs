@@ -1,6 +1,5 @@
 using Divvy.Entities;
 using Microsoft.EntityFrameworkCore;
-using Microsoft.EntityFrameworkCore.Metadata;
 
 namespace Divvy.EntityFrameworkCore;
 
@@ -16,20 +15,20 @@ internal sealed class RowProjection<TState, TRow>(
 
     public async Task ApplyAsync(IReadOnlyList<EntityChange<TState>> changes, CancellationToken cancellationToken)
     {
-        var updated = await mapper.MapAsync(changes, cancellationToken).ConfigureAwait(false);
+        var updated = await mapper.MapAsync(changes, released: null, cancellationToken).ConfigureAwait(false);
         try
         {
             await context.SaveChangesAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is DbUpdateException or InvalidOperationException)
         {
-            var left = updated.Select(ToExchange).Where(one => one.Placeholders.Count > 0).ToList();
-            if (left.Count < 2)
+            var left = await FindExchangesAsync(updated, cancellationToken).ConfigureAwait(false);
+            if (!CanExchange(left))
                 throw;
             var strategy = context.Database.CreateExecutionStrategy();
-            while (left.Count > 1)
+            while (CanExchange(left))
                 left = await strategy.ExecuteAsync(left, ExchangeAsync, cancellationToken).ConfigureAwait(false);
-            await mapper.MapAsync(changes, cancellationToken).ConfigureAwait(false);
+            await mapper.MapAsync(changes, released: null, cancellationToken).ConfigureAwait(false);
             await context.SaveChangesAsync(cancellationToken).ConfigureAwait(false);
         }
     }
@@ -45,8 +44,21 @@ internal sealed class RowProjection<TState, TRow>(
         string? expected, string owner, long version, CancellationToken cancellationToken) =>
         versions.TryWriteOwnerAsync(expected, owner, version, cancellationToken);
 
-    private Exchange ToExchange((EntityChange<TState> Change, TRow Row) updated, int number) => new(
-        updated.Change, rows.IdOf(updated.Change.Key), UniqueValues.PlaceholdersOf(context.Entry(updated.Row), number));
+    private static bool CanExchange(List<Exchange> all) => all.Sum(one => one.Values.RowCount) > 1;
+
+    /// <summary>Maps each change alone, which tells whose children the modified and deleted rows are.</summary>
+    private async Task<List<Exchange>> FindExchangesAsync(
+        List<EntityChange<TState>> updated, CancellationToken cancellationToken)
+    {
+        List<Exchange> all = [];
+        foreach (var change in new ReleasedValues(context).RowCount > 1 ? updated : [])
+        {
+            await mapper.MapAsync([change], released: null, cancellationToken).ConfigureAwait(false);
+            all.Add(new(change, new(context)));
+        }
+
+        return all.FindAll(one => one.Values.RowCount > 0);
+    }
 
     /// <summary>Writes the rows that pass unique values to each other, by way of placeholders that no other transaction
     /// sees. If one is still rejected, it writes nothing, and returns the others for another attempt.</summary>
@@ -70,16 +82,25 @@ internal sealed class RowProjection<TState, TRow>(
         }
     }
 
+    /// <summary>If a constraint of the children rejects their placeholders, those of the rows may be enough.</summary>
     private async Task ReleaseAsync(List<Exchange> all, CancellationToken cancellationToken)
     {
-        context.ChangeTracker.Clear();
-        var existing = await rows.LoadAsync(all.ConvertAll(one => one.Id), cancellationToken).ConfigureAwait(false);
-        foreach (var one in all.Where(one => existing.ContainsKey(one.Id)))
+        try
         {
-            foreach (var (property, placeholder) in one.Placeholders)
-                context.Entry(existing[one.Id]).Property(property).CurrentValue = placeholder;
+            await ReleaseAsync<object>(all, cancellationToken).ConfigureAwait(false);
         }
+        catch (DbUpdateException)
+        {
+            await ReleaseAsync<TRow>(all, cancellationToken).ConfigureAwait(false);
+        }
+    }
 
+    private async Task ReleaseAsync<TReleased>(List<Exchange> all, CancellationToken cancellationToken)
+    {
+        context.ChangeTracker.Clear();
+        await rows.LoadAsync(all.ConvertAll(one => rows.IdOf(one.Change.Key)), cancellationToken).ConfigureAwait(false);
+        ReleasedValues.Release<TReleased>(context, all.Select(one => one.Values));
+        UtcTimes.Apply(context);
         await context.SaveChangesAsync(cancellationToken).ConfigureAwait(false);
     }
 
@@ -88,7 +109,7 @@ internal sealed class RowProjection<TState, TRow>(
     {
         try
         {
-            var updated = await mapper.MapAsync([one.Change], cancellationToken).ConfigureAwait(false);
+            var updated = await mapper.MapAsync([one.Change], one.Values, cancellationToken).ConfigureAwait(false);
             await context.SaveChangesAsync(cancellationToken).ConfigureAwait(false);
             return updated.Count > 0;
         }
@@ -98,6 +119,6 @@ internal sealed class RowProjection<TState, TRow>(
         }
     }
 
-    /// <summary>A change that gives up unique values of the row with this primary key.</summary>
-    private sealed record Exchange(EntityChange<TState> Change, object Id, Dictionary<IProperty, object?> Placeholders);
+    /// <summary>A change that gives up unique values.</summary>
+    private sealed record Exchange(EntityChange<TState> Change, ReleasedValues Values);
 }

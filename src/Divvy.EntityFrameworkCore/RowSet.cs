@@ -12,9 +12,10 @@ internal sealed class RowSet<TRow>
     private static readonly Type[] keyTypes = [typeof(string), typeof(Guid), typeof(int), typeof(long)];
 
     private readonly DbContext context;
-    private readonly IQueryable<TRow> rows;
     private readonly IEntityType type;
     private readonly IProperty key;
+    private readonly HashSet<(string Path, bool IsLazy)> included = [];
+    private IQueryable<TRow> rows;
 
     /// <exception cref="InvalidOperationException">No row could be written to the table.</exception>
     public RowSet(DbContext context, IQueryable<TRow> rows)
@@ -59,7 +60,25 @@ internal sealed class RowSet<TRow>
             _ => null,
         };
         var found = query is null ? [] : await query.ToListAsync(cancellationToken).ConfigureAwait(false);
+        foreach (var row in included.Any(one => one.IsLazy) ? found : [])
+            await LoadLazyAsync(row, cancellationToken).ConfigureAwait(false);
         return found.ToDictionary(row => context.Entry(row).Property(key).CurrentValue!);
+    }
+
+    /// <summary>Loads these navigations with the rows from now on.</summary>
+    /// <exception cref="InvalidOperationException">They are all included already, to no effect.</exception>
+    public void Include(IReadOnlyCollection<(string Path, bool IsLazy)> navigations)
+    {
+        var added = navigations.Where(included.Add).ToList();
+        if (added.Count == 0)
+        {
+            throw new InvalidOperationException(
+                $"The mapping uses {typeof(TRow).Name}.{navigations.First().Path}, which could not be loaded. Include"
+                    + " it in the first argument of ToEntityFramework.");
+        }
+
+        foreach (var (path, _) in added.Where(one => !one.IsLazy))
+            rows = rows.Include(path).AsSplitQuery();
     }
 
     /// <summary>Creates a row that has its primary key, and is not tracked yet.</summary>
@@ -68,6 +87,17 @@ internal sealed class RowSet<TRow>
         var row = (TRow)RowFactory.Create(context, type, id);
         context.Entry(row).Property(key).CurrentValue = id;
         return row;
+    }
+
+    /// <summary>Loads what the mapping would load lazily. Unlike an include, that follows the query filters.</summary>
+    private async Task LoadLazyAsync(TRow row, CancellationToken cancellationToken)
+    {
+        var paths = included.Where(one => one.IsLazy).Select(one => one.Path).OrderBy(path => path.Length);
+        foreach (var path in paths)
+        {
+            foreach (var one in ChildRows.NavigationsBelow(context.Entry(row)).Where(one => one.Path == path))
+                await one.Entry.LoadAsync(cancellationToken).ConfigureAwait(false);
+        }
     }
 
     /// <summary>The identity columns of SQL Server, and some of PostgreSQL, accept no value from outside.</summary>

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.Metadata;
 
@@ -9,14 +10,18 @@ internal static class UniqueValues
 {
     private const int RandomLetters = 8;
 
-    /// <summary>A placeholder for each unique value that a modified row gives up.</summary>
-    /// <param name="row">The row.</param>
-    /// <param name="number">Differs for each row of a batch.</param>
-    public static Dictionary<IProperty, object?> PlaceholdersOf(EntityEntry row, int number) => row.Properties
-        .Where(one => one.IsModified && one.Metadata.GetContainingIndexes().Any(index => index.IsUnique))
-        .ToDictionary(one => one.Metadata, one => PlaceholderOf(one.Metadata, one.OriginalValue, number));
+    /// <summary>The properties whose unique values a modified or deleted row gives up.</summary>
+    public static IEnumerable<IProperty> GivenUpBy(EntityEntry row) =>
+        from one in row.Properties
+        where row.State is EntityState.Deleted ? IsReplaceable(one.Metadata) : one.IsModified
+        where one.Metadata.GetContainingIndexes().Any(index => index.IsUnique)
+        select one.Metadata;
 
-    private static object? PlaceholderOf(IProperty property, object? value, int number) => value switch
+    /// <summary>Returns a value that no row is likely to have, or the same value if its type has none.</summary>
+    /// <param name="property">The property.</param>
+    /// <param name="value">Its stored value.</param>
+    /// <param name="number">Differs for each placeholder of a batch.</param>
+    public static object? PlaceholderOf(IProperty property, object? value, int number) => value switch
     {
         _ when property.IsNullable => null,
         _ when property.IsForeignKey() => value,
@@ -30,6 +35,10 @@ internal static class UniqueValues
         DateTimeOffset => DateTimeOffset.MaxValue.AddDays(-1 - number),
         _ => value,
     };
+
+    /// <summary>A child must keep its parent, to be loaded and deleted.</summary>
+    private static bool IsReplaceable(IProperty property) =>
+        !property.IsForeignKey() && property.GetAfterSaveBehavior() == PropertySaveBehavior.Save;
 
     private static string WithRandomPrefix(string text, int? maxLength)
     {

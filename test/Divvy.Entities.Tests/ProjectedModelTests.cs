@@ -1,6 +1,7 @@
 using Divvy.Entities.Tests.Fixtures;
 using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -80,21 +81,15 @@ public sealed class ProjectedModelTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task ChildRows_ThatAShapedQueryLacks_AreRejected(bool adds)
+    public async Task ChildRows_ThatAShapedQueryLacks_AreReplaced(bool adds)
     {
-        await using var target = await StartAsync<Parent>(_ => { }, (row, _) => row.Lines = adds ? [new()] : [], shape: rows => rows.IgnoreAutoIncludes());
+        await using var target = await StartAsync<Parent>(_ => { }, (row, _) => row.Lines = adds ? [new() { Text = "new" }] : [], shape: rows => rows.IgnoreAutoIncludes());
+        await target.ApplyAsync("a=");
+        await AskAsync("INSERT INTO Line (Text, ParentId) VALUES ('old', 'a')");
+
         await target.ApplyAsync("a=");
 
-        (await Should.ThrowAsync<InvalidOperationException>(target.ApplyAsync("a="))).Message.ShouldContain("Include(row => row.Lines)");
-    }
-
-    [Fact]
-    public async Task ChildRows_ThatAShapedQueryLacks_CannotBeCleared()
-    {
-        await using var target = await StartAsync<Parent>(_ => { }, (row, _) => row.Lines.Clear(), shape: rows => rows.IgnoreAutoIncludes());
-        await target.ApplyAsync("a=");
-
-        (await Should.ThrowAsync<InvalidOperationException>(target.ApplyAsync("a="))).Message.ShouldContain("Include(row => row.Lines)");
+        (await AskAsync("SELECT group_concat(Text) FROM Line")).ShouldBe(adds ? "new" : "");
     }
 
     [Theory]
@@ -109,6 +104,23 @@ public sealed class ProjectedModelTests : IDisposable
         await target.ApplyAsync("a=y");
 
         (await AskAsync("SELECT Text FROM Proxied")).ShouldBe("y");
+    }
+
+    [Fact]
+    public async Task Children_OfAProxyThatTracksChanges_AreClearedOnlyIfTheMappingDoesSo()
+    {
+        await using var target = await StartAsync<Notifying>(
+            _ => { },
+            (row, notes) => (notes.Count == 0 ? row.Children : null)?.Clear(),
+            db => db.UseSqlite(connection).UseChangeTrackingProxies(),
+            rows => rows.IgnoreAutoIncludes());
+        await AskAsync("INSERT INTO Notifying VALUES ('a'); INSERT INTO Proxied (Id, NotifyingId) VALUES ('x', 'a')");
+
+        await target.ApplyAsync("a=keep");
+        (await AskAsync("SELECT NotifyingId FROM Proxied")).ShouldBe("a");
+        await target.ApplyAsync("a=");
+
+        (await AskAsync("SELECT count(*) FROM Proxied")).ShouldBe("0");
     }
 
     [Fact]
@@ -252,6 +264,13 @@ public sealed class ProjectedModelTests : IDisposable
         public virtual string Id { get; set; } = "";
 
         public virtual string? Text { get; set; }
+    }
+
+    public class Notifying
+    {
+        public virtual string Id { get; set; } = "";
+
+        public virtual ObservableHashSet<Proxied> Children { get; set; } = [];
     }
 
     public sealed record Positional(Guid Id, int Number)

@@ -13,9 +13,10 @@ public static class EntityFrameworkProjectionExtensions
     /// context's model needs <c>AddProjectionVersions</c>.</summary>
     /// <param name="builder">The projection.</param>
     /// <param name="rows">Selects the table. A plain <c>DbSet</c> is loaded with all its child rows, and any other
-    /// query with those that it includes. The primary key gets the entity's key, and must be one <c>string</c>,
-    /// <c>Guid</c>, <c>int</c> or <c>long</c>.</param>
-    /// <param name="update">Copies a state into its row, which is new or has the values of an earlier state.</param>
+    /// query with those that it includes or <paramref name="update"/> uses. The primary key gets the entity's key, and
+    /// must be one <c>string</c>, <c>Guid</c>, <c>int</c> or <c>long</c>.</param>
+    /// <param name="update">Copies a state into its row, which is new or has the values of an earlier state. It can run
+    /// several times for one change, each time with another object for the row.</param>
     public static IServiceCollection ToEntityFramework<
         [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] TState,
         TContext,

@@ -63,14 +63,14 @@ internal sealed class OwnershipServer : IDisposable
         var planHistory = new HistoryTrimmer(context.UncountedStore, 16 * options.CompactAfterBytes);
         Committer = CreateCommitter(planHistory);
         steps = new StepQueue(Committer);
-        streams = new StreamLimit(options.MaxStreams);
+        streams = CreateStreamLimit();
         redistributions = new RedistributionTracker(time, Metrics);
         Health = new HealthWatch(time, Metrics, context.Logger);
         Lease = new ServerLease(store, options.ControllerTtl, time, context.Logger);
         var sender = new StreamSender(options.SendTimeout, time);
         var lookup = new NamespaceLookup(store, layout, mirror);
         peerKeys = new PeerKeyLoop(store, layout, mirror, options.RandomBytes, time);
-        Routers = new RoutingPublisher(mirror, lookup, sender, streams, options, time)
+        Routers = new RoutingPublisher(store, mirror, lookup, sender, streams, options, time)
         {
             PeerKeys = peerKeys,
             OlderPeers = olderPeers,
@@ -204,6 +204,16 @@ internal sealed class OwnershipServer : IDisposable
             History = history,
             Raise = step => mirror.Current.Cluster.Floor.Apply(step, mirror.Current.Revision),
         };
+    }
+
+    /// <summary>Roles and routes no longer change once the mirror has stopped. Instances and routers that kept their
+    /// streams would take them for current ones, and report health (D9).</summary>
+    private StreamLimit CreateStreamLimit()
+    {
+        var limit = new StreamLimit(context.Options.MaxStreams);
+        context.Mirror.Stopped = () =>
+            limit.StopAsync($"server {context.Options.ServerId} serves nothing, because {StoreMirror.WentBackCause}");
+        return limit;
     }
 
     private SessionServices SessionServicesOf(NamespaceLookup lookup, StreamSender sender, LoadRegistry loads) => new()

@@ -15,8 +15,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Divvy.Client.Routing;
 
 /// <summary>Finds the owner of a key in an in-memory routing table that a server stream keeps up to date.</summary>
-/// <remarks>Lookups read an immutable table, and do not block or allocate. The table never reverts to an older version.
-/// It is kept while all servers are down, when it stays valid except for crashed instances. Thread-safe.</remarks>
+/// <remarks>Lookups read an immutable table, and do not block or allocate. The table never reverts to an older version,
+/// unless the servers' store was restored or replaced. It is kept while all servers are down, when it stays valid
+/// except for crashed instances. Thread-safe.</remarks>
 public sealed class ShardRouter : IAsyncDisposable
 {
     private const int MaxLanes = 4_096;
@@ -43,6 +44,9 @@ public sealed class ShardRouter : IAsyncDisposable
     private TaskCompletionSource changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task? running;
     private bool disposed;
+
+    /// <summary>The store lacks the table's revision, so the next snapshot replaces the table (D9).</summary>
+    private bool isOfLostHistory;
 
     /// <param name="options">The options, which are validated here.</param>
     /// <param name="servers">The server channels. The router does not dispose them.</param>
@@ -234,6 +238,7 @@ public sealed class ShardRouter : IAsyncDisposable
                 if (LastFailure?.Detail != failure.Detail && !isOwnServer)
                     logger.StreamLost(options.Namespace, channel.Target, Table.Revision.Value, failure.Message);
                 LastFailure = failure;
+                isOfLostHistory |= failure.Code == RpcStatusCode.OutOfRange;
             }
             catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
             {
@@ -276,7 +281,7 @@ public sealed class ShardRouter : IAsyncDisposable
         var request = new WatchRoutingRequest
         {
             Namespace = options.Namespace,
-            KnownRevision = Table.Revision.Value,
+            KnownRevision = isOfLostHistory ? 0 : Table.Revision.Value,
             UsesCredentials = true,
         };
         var updates = channel.ServerStreamAsync(ShardingMethods.WatchRouting, request, null, cancellationToken);
@@ -294,7 +299,9 @@ public sealed class ShardRouter : IAsyncDisposable
             var before = Table;
             foreach (var route in update.Routes)
                 PassLimits(before.Find(new ShardId(route.Shard))?.Address, route.Owner?.Address);
-            Update(current => current.Apply(RoutingMessages.ToChange(update)));
+            var change = RoutingMessages.ToChange(update);
+            Update(current => (isOfLostHistory ? RoutingTable.Empty : current).Apply(change));
+            isOfLostHistory = false;
             foreach (var address in RoutingMessages.LostOwners(update, before))
                 lanes.GetValueOrDefault(address)?.Abandon();
             if (update.Snapshot)

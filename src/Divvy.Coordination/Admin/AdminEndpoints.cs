@@ -6,6 +6,7 @@ using Divvy.Access.Roles;
 using Divvy.Client.Etcd;
 using Divvy.Coordination.Doctor;
 using Divvy.Coordination.Layout;
+using Divvy.Coordination.Mirror;
 using Divvy.Coordination.Safety;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -98,6 +99,8 @@ internal sealed class AdminEndpoints(AdminServices services)
     {
         if (!long.TryParse(session, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var lease))
             throw new AdminException(400, "Not a session", $"'{session}' is not a hexadecimal session ID");
+        if (services.Mirror.StoreWentBack)
+            throw new AdminException(503, "Not ready", StoreMirror.WentBackCause);
         var snapshot = services.Mirror.Current;
         var isOwn = caller.May(AccessRole.Host, null) || snapshot.Names.Any(name => caller.May(AccessRole.Host, name)
             && snapshot.Get(name).Instances.Values.Any(instance => instance.Ref.Session.Value == lease));

@@ -19,6 +19,8 @@ namespace Divvy.Core.Routing;
 /// since;</item>
 /// <item>a removal counts if it is no older than the entry: a snapshot that predates an entry does not affect
 /// it;</item>
+/// <item>a snapshot that is no older than the table has the last word on every record up to its revision. That changes
+/// nothing unless the store was restored or replaced, and has passed the table's revision again (D9);</item>
 /// <item>where two shards claim the same keys (one was split or merged into the other), the older record goes: the
 /// newer one could not exist otherwise. At equal revisions both records are of one transaction, and the wider range
 /// goes.</item>
@@ -134,11 +136,16 @@ public sealed class RoutingTable
             var isKnown = entries.TryGetValue(removed, out var known);
             if (isKnown && known!.Revision <= change.Revision) entries.Remove(removed);
         }
+        var isCurrent = change.IsSnapshot && change.Revision >= Revision;
         foreach (var route in change.Routes)
         {
             if (!TryFind(route.Shard, out var known))
             {
-                if (route.Revision > Revision) entries[route.Shard] = route;
+                if (isCurrent || route.Revision > Revision) entries[route.Shard] = route;
+            }
+            else if (isCurrent && known.Revision > route.Revision && known.Revision <= change.Revision)
+            {
+                entries[route.Shard] = route;
             }
             else if (change.IsSnapshot || entries.ContainsKey(route.Shard) || route.Revision > known.Revision)
             {

@@ -13,6 +13,10 @@ internal static class HistoryCheck
         read.Revision < known.Revision
         || known.Namespaces.Any(space => HasOlderShard(read.Get(space.Key), space.Value));
 
+    /// <summary>Whether a new read lacks the ID of the known cluster, which never changes.</summary>
+    public static bool IsOfAnotherCluster(StoreSnapshot read, StoreSnapshot known) =>
+        known.Cluster.Id is not "" && read.Cluster.Id != known.Cluster.Id;
+
     /// <summary>Whether the store has a change that a watch has delivered. Null: it has compacted that revision.
     /// </summary>
     /// <exception cref="EtcdException">The store does not respond.</exception>

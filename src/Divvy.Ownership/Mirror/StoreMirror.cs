@@ -75,6 +75,9 @@ public sealed class StoreMirror
     /// <summary>The store lacks changes that the mirror has seen. The mirror then never changes again.</summary>
     internal bool StoreWentBack => wentBack;
 
+    /// <summary>Called once, on the mirror's loop, when <see cref="StoreWentBack"/> becomes true.</summary>
+    internal Func<Task>? Stopped { get; set; }
+
     /// <summary>Completes when the store has gone back, and a new server can safely use it.</summary>
     internal Task Superseded => superseded.Task;
 
@@ -138,6 +141,7 @@ public sealed class StoreMirror
                 {
                     wentBack = true;
                     logger.StoreWentBack(current.Revision.Value);
+                    await (Stopped?.Invoke() ?? Task.CompletedTask).ConfigureAwait(false);
                 }
             }
             catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
@@ -185,7 +189,8 @@ public sealed class StoreMirror
             rest = EtcdRange.Between(page.Items[^1].Key + '\0', rangeEnd);
         }
         var update = editor.Replace(current, new Revision(at), everything);
-        if (HistoryCheck.IsBehind(update.Snapshot, current))
+        if (HistoryCheck.IsBehind(update.Snapshot, current)
+            || HistoryCheck.IsOfAnotherCluster(update.Snapshot, current))
             return false;
         if (failing || !IsSynced)
             logger.MirrorSynced(at, everything.Count);

@@ -1,6 +1,7 @@
 using Divvy.Access.Roles;
 using Divvy.Client.Etcd;
 using Divvy.Coordination;
+using Divvy.Coordination.Layout;
 using Divvy.Coordination.Mirror;
 using Divvy.Core.Identity;
 using Divvy.Ownership.Peers;
@@ -13,6 +14,7 @@ namespace Divvy.Ownership.Routing;
 /// <summary>Sends routing tables: a snapshot no older than what the router has, then what changes.
 /// Thread-safe.</summary>
 internal sealed class RoutingPublisher(
+    IEtcdClient store,
     StoreMirror mirror,
     NamespaceLookup lookup,
     StreamSender sender,
@@ -109,6 +111,8 @@ internal sealed class RoutingPublisher(
         try
         {
             await lookup.FindAsync(request.Namespace, both.Token).ConfigureAwait(false);
+            if (mirror.Current.Revision.Value < request.KnownRevision)
+                await RequireRevisionAsync(request.KnownRevision, both.Token).ConfigureAwait(false);
             await mirror.WaitForAsync(new Revision(request.KnownRevision), both.Token).ConfigureAwait(false);
             if (request.UsesCredentials)
                 await PeerKeys.EnsureAsync(both.Token).ConfigureAwait(false);
@@ -121,6 +125,20 @@ internal sealed class RoutingPublisher(
                 $"server {options.ServerId} has not caught up with revision {request.KnownRevision}:"
                     + " its store is behind or unavailable");
         }
+    }
+
+    /// <summary>The read is linearizable, so a store with a lower revision is not just lagging (D9).</summary>
+    /// <exception cref="RpcException">Out of range: the router's table is of another history.</exception>
+    private async Task RequireRevisionAsync(long known, CancellationToken cancellationToken)
+    {
+        var anyKey = EtcdRange.Key(new StoreLayout(options.Prefix).ClusterId);
+        var read = await store.GetAsync(anyKey, null, cancellationToken).ConfigureAwait(false);
+        if (read.Revision >= known)
+            return;
+        throw new RpcException(
+            RpcStatusCode.OutOfRange,
+            $"the store is at revision {read.Revision}, and the router has seen {known}, so the store was restored or"
+                + " replaced. A router of version 0.4.0 or earlier must be restarted");
     }
 
     private async Task SendAsync(

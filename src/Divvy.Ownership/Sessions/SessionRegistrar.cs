@@ -77,8 +77,16 @@ internal sealed class SessionRegistrar(IEtcdClient store, StoreLayout layout, st
     private async Task<Registration> ResumeAsync(
         RegistrationRequest request, string key, CancellationToken cancellationToken)
     {
-        var held = (await store.GetAsync(EtcdRange.Key(key), null, cancellationToken).ConfigureAwait(false)).First;
-        if (held is not null && held.Lease == request.Session.Value && NonceOf(held) == request.Record.Nonce
+        var read = await store.GetAsync(EtcdRange.Key(key), null, cancellationToken).ConfigureAwait(false);
+        // The read is linearizable. No stream could open for this session, but each attempt would renew it (D9).
+        if (read.Revision < request.Seen.Value)
+        {
+            throw new RpcException(
+                RpcStatusCode.NotFound,
+                $"the store is at revision {read.Revision}, and session {request.Session} of {request.Instance} has"
+                    + $" seen {request.Seen.Value}, so the store was restored or replaced");
+        }
+        if (read.First is { } held && held.Lease == request.Session.Value && NonceOf(held) == request.Record.Nonce
             && await CarryOnAsync(request, held, cancellationToken).ConfigureAwait(false) is { } registration)
             return registration;
         throw new RpcException(

@@ -7,13 +7,16 @@ internal sealed class StreamLimit(int most) : IDisposable
 {
     private readonly CancellationTokenSource stopping = new();
     private int count;
+    private volatile string? cause;
 
     public CancellationToken Stopping => stopping.Token;
 
     /// <summary>Takes a place; disposing what is returned gives it back.
-    /// <exception cref="RpcException">Resource exhausted: there is none.</exception></summary>
+    /// <exception cref="RpcException">There is none, or the streams were stopped for a cause.</exception></summary>
     public IDisposable Enter()
     {
+        if (cause is not null)
+            throw new RpcException(RpcStatusCode.Unavailable, cause);
         if (Interlocked.Increment(ref count) <= most)
             return new Place(this);
         Interlocked.Decrement(ref count);
@@ -22,6 +25,13 @@ internal sealed class StreamLimit(int most) : IDisposable
     }
 
     public Task StopAsync() => stopping.CancelAsync();
+
+    /// <summary>Ends all streams, and rejects later ones with this message.</summary>
+    public Task StopAsync(string message)
+    {
+        cause = message;
+        return StopAsync();
+    }
 
     public void Dispose() => stopping.Dispose();
 

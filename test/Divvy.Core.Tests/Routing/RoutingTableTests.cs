@@ -111,6 +111,17 @@ public sealed class RoutingTableTests
     }
 
     [Fact]
+    public void Apply_SnapshotOfARestoredStoreThatHasPassedTheTable_ReplacesAllButNewerHints()
+    {
+        var table = Table(9, Route("a", 0, 100, 8), Route("merged", 100, 300, 9), Route("d", 300, 0, 2)).WithNewer(Route("d", 300, 0, 30));
+        RouteEntry[] restored = [Route("a", 0, 100, 3), Route("b", 100, 200, 2), Route("c", 200, 300, 2)];
+
+        var after = table.Apply(RoutingChange.Snapshot(new(20), [.. restored, Route("d", 300, 0, 2)]));
+
+        after.Entries.ShouldBe([.. restored, Route("d", 300, 0, 30)]);
+    }
+
+    [Fact]
     public void Apply_SameRevision_TakesAnAddressButNeverLosesOne()
     {
         var unknown = Table(5, Route("a", 0, 0, 5) with { Address = null });

@@ -83,6 +83,10 @@ internal sealed class RoleDirectory
         Departures.Look(isFullSet ? null : changes.Select(role => role.Shard));
     }
 
+    /// <summary>Whether the store's record at this revision lacks a change that a server has sent before.</summary>
+    public bool HasGoneBack(Role role, long revision) =>
+        Find(new ShardId(role.Shard)) is { Revision.Value: var known } && role.Revision < known && known <= revision;
+
     public RoleAssignment? Find(ShardId shard)
     {
         lock (gate)

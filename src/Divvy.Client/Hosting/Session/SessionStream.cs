@@ -213,6 +213,9 @@ internal sealed class SessionStream(
                 case ServerMessage.MessageOneofCase.HeartbeatAck:
                     OnHeartbeatAck(message.HeartbeatAck);
                     break;
+                case ServerMessage.MessageOneofCase.RoleSet when IsOfRestoredStore(message.RoleSet):
+                    shell.Drive((machine, now) => machine.SessionEnded(session, now));
+                    return "the store lacks changes that this instance has seen, so it was restored";
                 case ServerMessage.MessageOneofCase.RoleSet:
                     OnRoles(message.RoleSet.Session, message.RoleSet.Revision, true, message.RoleSet.Roles);
                     break;
@@ -236,6 +239,10 @@ internal sealed class SessionStream(
         }
         throw new RpcException(RpcStatusCode.Unavailable, "the server closed the stream");
     }
+
+    /// <summary>A session ignores older roles (R11), so it would keep those that the store has lost (D9).</summary>
+    private bool IsOfRestoredStore(RoleSet set) =>
+        Resumes && set.Session == session.Value && set.Roles.Any(role => directory.HasGoneBack(role, set.Revision));
 
     private void OnHeartbeatAck(HeartbeatAck ack)
     {

@@ -78,6 +78,19 @@ public abstract class ProjectionOwnerTests(Postgres postgres) : IClassFixture<Po
     }
 
     [InstalledFact("initdb")]
+    public async Task Tables_ThatAreEmptied_AreFilledAgain()
+    {
+        await using var world = await StartOwnerAsync();
+
+        await postgres.AskAsync("""
+            DO $$ BEGIN EXECUTE (SELECT 'TRUNCATE ' || string_agg(quote_ident(tablename), ', ') FROM pg_tables WHERE schemaname = 'public'); END $$
+            """);
+        await world.SettleAsync();
+
+        (await RowsAsync()).ShouldBe("a=1, b=1");
+    }
+
+    [InstalledFact("initdb")]
     public async Task Copy_ThatStaysPaused_LeavesTheTableToItsOwner()
     {
         await using var owner = await StartOwnerAsync();

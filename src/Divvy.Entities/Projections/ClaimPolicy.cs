@@ -14,6 +14,8 @@ namespace Divvy.Entities;
 /// <para>Both also record a version. It rises after the states of a batch are read and before they are sent, first in
 /// the claim. A store loses only its latest writes. So if it has lost a state that the target has, its claim is behind
 /// the target, and the projection is rebuilt with higher versions.</para>
+/// <para>The claim also records the version that the target has reached. A target that falls behind it was restored or
+/// emptied, and is rebuilt too (D9 in docs/design/history.md).</para>
 /// </remarks>
 internal static class ClaimPolicy
 {
@@ -36,6 +38,8 @@ internal static class ClaimPolicy
             return (new(claim) { Rejection = new() { Owner = request.Owner, Reason = reason } }, false);
         var highest = Math.Max(claim.Version, Math.Max(request.TargetVersion, request.KnownVersion));
         var rebuilds = isAdopted || HasGoneBack(claim, request);
+        // A new cluster copies everything anyway, and may have a target of its own.
+        var reached = claim.Cluster == request.Cluster ? claim.Reached : 0;
         var next = new TargetClaim
         {
             // A copy with a target of its own must not pass for the original later.
@@ -45,12 +49,13 @@ internal static class ClaimPolicy
             Version = Math.Max(highest, request.NeededVersion) + 1,
             SeenOwner = KeyHash.Of(request.Owner),
             RebuildAtMs = rebuilds ? nowMs + LateWriteMs : claim.RebuildAtMs,
+            Reached = Math.Max(reached, request.Owner is "" ? 0 : request.TargetVersion),
         };
         var changesOwner = request.RecordsOwner && request.Owner != next.Owner;
         // The permission lasts until the target has the new owner.
         if (isAdopted && changesOwner)
             next.Replaces = claim.Replaces;
-        return (next, rebuilds);
+        return (next, rebuilds || request.HasLostRows);
     }
 
     /// <summary>Whether a decision lets a cluster write to the rows of another one, or take them back in time.

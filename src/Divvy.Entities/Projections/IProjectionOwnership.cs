@@ -1,9 +1,10 @@
 namespace Divvy.Entities;
 
 /// <summary>Lets an <see cref="IProjection{TState}"/> record whose entities it holds. Divvy then keeps other clusters
-/// from changing its rows, and notices when the entities were restored to an earlier state.</summary>
+/// from changing its rows, and notices when the entities or the rows were restored to an earlier state.</summary>
 /// <remarks>Keep one record for each projection, in the same place as its rows. Divvy reads and writes it before each
-/// batch.</remarks>
+/// batch, and reads it every few seconds. A read must return the latest write, because a lower version starts a
+/// rebuild.</remarks>
 public interface IProjectionOwnership
 {
     /// <summary>Reads the record. If there is none, return no owner, and the highest

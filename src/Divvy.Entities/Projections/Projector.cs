@@ -9,6 +9,9 @@ namespace Divvy.Entities;
 /// it has no room for. Shards call it under their locks, so it never takes one while it holds its own.</remarks>
 internal sealed class Projector(EntityContext context, HostedProjection projection)
 {
+    /// <summary>Every shard asks for a check with each of its reports, and those within this time share one.</summary>
+    private const long CheckEveryMs = 4000;
+
     /// <summary>How long changes gather. It bounds how often a busy entity is written.</summary>
     private static readonly TimeSpan gatherFor = TimeSpan.FromMilliseconds(250);
 
@@ -25,6 +28,7 @@ internal sealed class Projector(EntityContext context, HostedProjection projecti
     private bool isClearing;
     private long batchNumber;
     private long lastNowMs;
+    private long checkedAtMs;
 
     public HostedProjection Projection => projection;
 
@@ -138,6 +142,25 @@ internal sealed class Projector(EntityContext context, HostedProjection projecti
                 throw shard.Shard.Left(wasSent: false);
             await next.WaitAsync(cancellationToken).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>Looks whether the target was restored, emptied or replaced, also while no entity changes.</summary>
+    public Task CheckTargetAsync(long era)
+    {
+        lock (gate)
+        {
+            var nowMs = context.NowMs;
+            // A negative age means that the clock was set back.
+            if (nowMs - checkedAtMs is >= 0 and < CheckEveryMs)
+                return Task.CompletedTask;
+            checkedAtMs = nowMs;
+        }
+
+        return Writes.RunAsync(async () =>
+        {
+            await Guard.CheckAsync(era).ConfigureAwait(false);
+            return true;
+        });
     }
 
     /// <summary>A shard has left. Its next owner finds the marks.</summary>

@@ -89,6 +89,7 @@ internal sealed partial class ShardFill(EntityContext context, MarkedShard marks
             Cluster = context.Cluster() ?? "",
         };
         report.Shard.Numbering = EnumNumbering.Of(context, projector.Projection);
+        await projector.CheckTargetAsync(Shard.Era).ConfigureAwait(false);
         long? claimedBuild = null;
         while (await ReportAsync(report).ConfigureAwait(false) is { } record)
         {

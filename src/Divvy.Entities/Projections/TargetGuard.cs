@@ -17,6 +17,16 @@ internal sealed partial class TargetGuard(EntityContext context, string projecti
     private readonly LogThrottle rejectionLog = new();
     private readonly LogThrottle delayLog = new();
     private long version;
+
+    /// <summary>The owner that this instance has last recorded in the target; null: none.</summary>
+    private string? owner;
+
+    /// <summary>The target's record has had at least this version.</summary>
+    private long reached;
+
+    /// <summary>Rows may have been sent at a version that the stored claim does not list as reached.</summary>
+    private bool hasUnreportedWrites;
+
     private bool hasWarned;
     private volatile bool knowsUnclaimedUse;
 
@@ -51,6 +61,7 @@ internal sealed partial class TargetGuard(EntityContext context, string projecti
             if (await target.ReadOwnerAsync(assumesRows: Version > 0).ConfigureAwait(false) is not { } request)
                 return false;
             HasReachedTarget = request.RecordsOwner;
+            request.HasLostRows = IsBehind(request);
             var reply = await AskAsync(request, neededVersion, era).ConfigureAwait(false);
             if (!IsGranted(reply))
                 return false;
@@ -59,11 +70,53 @@ internal sealed partial class TargetGuard(EntityContext context, string projecti
                 return true;
             Volatile.Write(ref version, claim.Version);
             WarnIfUnprotected(request);
-            if (!request.RecordsOwner || await target.TryWriteOwnerAsync(request.Owner, claim).ConfigureAwait(false))
+            if (!request.RecordsOwner || await TryRecordAsync(request, claim).ConfigureAwait(false))
                 return true;
         }
 
         return false;
+    }
+
+    /// <summary>Makes a claim if the target has changed behind this instance's back, or if the stored claim does not
+    /// know how far it was written. Otherwise it writes nothing. Failures are logged.</summary>
+    public async Task CheckAsync(long era)
+    {
+        if (owner is null || Rejection is not null)
+            return;
+        if (!hasUnreportedWrites)
+        {
+            var read = await target.ReadOwnerAsync(assumesRows: true).ConfigureAwait(false);
+            if (read is null || (read.Owner == owner && !IsBehind(read)))
+                return;
+        }
+
+        if (await ClaimAsync(0, era).ConfigureAwait(false))
+            hasUnreportedWrites = false;
+    }
+
+    private bool IsBehind(ClaimRequest read) => read.RecordsOwner && read.TargetVersion < reached;
+
+    /// <summary>Writes a granted claim to the target. That erases the evidence of lost rows, so it returns false if the
+    /// target has lost some and the claim has not begun a rebuild.</summary>
+    private async Task<bool> TryRecordAsync(ClaimRequest request, TargetClaim claim)
+    {
+        reached = Math.Max(reached, claim.Reached);
+        // Another instance may have raised the version since this one has read it. Only a later read can tell.
+        if (!request.HasLostRows && IsBehind(request))
+        {
+            var again = await target.ReadOwnerAsync(assumesRows: true).ConfigureAwait(false);
+            if (again is null || IsBehind(again))
+                return false;
+        }
+
+        if (!await target.TryWriteOwnerAsync(request.Owner, claim).ConfigureAwait(false))
+            return false;
+        if (request.HasLostRows)
+            LogLostRows(context.Log, projection);
+        owner = claim.Owner;
+        reached = claim.Version;
+        hasUnreportedWrites = true;
+        return true;
     }
 
     private async Task<EntityReply> AskAsync(ClaimRequest request, long neededVersion, long era)
@@ -117,6 +170,12 @@ internal sealed partial class TargetGuard(EntityContext context, string projecti
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "The projection {Projection} is delayed. {Cause}")]
     private static partial void LogDelayed(ILogger logger, string projection, string cause);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "The target of the projection {Projection} has lost rows, because it was restored or emptied."
+            + " It is being rebuilt.")]
+    private static partial void LogLostRows(ILogger logger, string projection);
 
     [LoggerMessage(
         Level = LogLevel.Warning,

@@ -98,6 +98,16 @@ public sealed class SourceTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Log_ThatWasEmptied_Stops()
+    {
+        await ReadAsync("k:a", "k:b");
+
+        log.TruncateAt(0);
+
+        await Partition.StopsAsync(SourceProblem.Replaced, "at offset 1");
+    }
+
+    [Fact]
     public async Task Log_ThatLosesRecordsOfABatchBeforeItsCheckpoint_Stops()
     {
         await ReadAsync("k:a");

@@ -6,7 +6,7 @@ using Google.Protobuf;
 
 namespace Divvy.Cli.Values;
 
-/// <summary>Compares the stored values with those of a file, entity by entity (D10 in docs/design/database.md). It
+/// <summary>Compares the stored values with those of a file, entity by entity (D10 in docs/design/history.md). It
 /// takes all stored values first, and keeps only digests of them. Pure.</summary>
 /// <param name="knownClasses">Names of entities' classes. Values with reserved names show further ones.</param>
 internal sealed class ImportComparison(IEnumerable<string> knownClasses)

@@ -3,7 +3,7 @@ using Npgsql;
 
 namespace Divvy.PostgreSql.Connections;
 
-/// <summary>The newest timelines that the hosts of one connection string have had (D9 in docs/design/database.md).
+/// <summary>The newest timelines that the hosts of one connection string have had (D9 in docs/design/history.md).
 /// Thread-safe.</summary>
 /// <remarks>Each promotion begins a timeline with a higher number. A former primary that starts again accepts writes
 /// on its old one, and lacks all that was written since.</remarks>

@@ -6,6 +6,7 @@ using Divvy.TestKit.Clusters;
 using Divvy.TestKit.Databases;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
+using Npgsql;
 
 namespace Divvy.PostgreSql.Tests.Leases;
 
@@ -103,6 +104,24 @@ public sealed class LeaseTests(Postgres postgres) : IClassFixture<Postgres>, IAs
         await LeasesOf($"{Connection}_backup").AcceptAsync("game", default);
         (await restored.AddAsync()).ShouldBe(2);
         await (await StartAsync(cluster, Connection)).HealthSaysAsync("The database is older");
+    }
+
+    [InstalledFact("initdb")]
+    public async Task Schema_ThatIsDroppedUnderAnInstance_IsReported_AlsoWhenItIsCreatedAgain()
+    {
+        var cluster = await StartClusterAsync(2);
+        var running = await StartAsync(cluster, Connection);
+        await running.AddAsync();
+
+        await using (var source = NpgsqlDataSource.Create(Connection))
+        await using (var drop = source.CreateCommand("DROP SCHEMA divvy CASCADE"))
+            await drop.ExecuteNonQueryAsync();
+
+        await running.HealthSaysAsync("cannot use its database");
+        var started = await StartAsync(cluster, Connection);
+        await started.HealthSaysAsync("This is not the database that the cluster uses");
+        await running.HealthSaysAsync("This is not the database that the cluster uses");
+        await Eventually.Until(() => running.CountOwned() + started.CountOwned() == 0, "the end of their shards");
     }
 
     [InstalledFact("initdb")]

@@ -111,6 +111,8 @@ def check_upgrade(release, values, chart, is_strict):
     for _ in range(2):
         install(release, values).check_returncode()
     after = api.ask(f"{SETS}/{release}")["spec"]["template"]
+    # The chart of the last release lacks it.
+    before["spec"]["shareProcessNamespace"] = True
     return report(f"upgrades of {release} keep its pods", before == after and ("strict" in json.dumps(after).lower()) == is_strict)
 
 

@@ -35,7 +35,10 @@ internal static class Payloads
     {
         if (codec is null || !CarriedMembers.Apply<T>(codec))
             return (serializer.ToBytes(value), null);
-        var (own, whole) = CarriedMembers.Write(codec, value);
+        var state = EntityTurn.Current is { Context.Store: var store } turn && store.Codec.Scope == codec.Scope
+            ? turn.RunningEntity?.PreviewState(store)
+            : null;
+        var (own, whole) = CarriedMembers.Write(codec, value, state);
         var plain = UnsafeByteOperations.UnsafeWrap(own);
         if (serializer is ShapeCodec)
             plain = codec.Translate(plain, typeof(T), Translation.Write);

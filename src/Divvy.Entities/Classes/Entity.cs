@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
+using Divvy.Client.Calls.Json;
 using Divvy.Client.Storage;
 using Divvy.StorageFormats;
 
@@ -188,6 +189,9 @@ public abstract class Entity : IEntityContract
             await activation.ConfigureAwait(false);
         }
     }
+
+    /// <inheritdoc cref="KeptMembers.Preview"/>
+    internal virtual MemberMerge? PreviewState(ShardStoreOptions options) => null;
 
     /// <summary>An object without services that holds the state between turns; null: there is no state.</summary>
     internal virtual Entity? NewStateHolder() => null;

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using Divvy.Client.Calls;
+using Divvy.Client.Calls.Json;
 using Divvy.Client.Storage;
 using Divvy.StorageFormats;
 
@@ -85,6 +86,8 @@ public abstract class Entity<
             && options.Codec.ToBytes(options.Codec.Read<TState>(loaded)) != current
             && options.Codec.ToBytes(state) == current;
     }
+
+    internal override MemberMerge? PreviewState(ShardStoreOptions options) => KeptMembers.Preview(this, state, options);
 
     internal override Entity NewStateHolder() => new StateHolder(createState);
 

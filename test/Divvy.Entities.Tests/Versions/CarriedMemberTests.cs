@@ -52,6 +52,8 @@ public sealed class CarriedMemberTests
                 Send<Depot>(Key).Fetch();
                 Run<Courier>().Check(State.To).Then(Checked);
                 await entities.Get<Depot>(Key).KeepAsync("call", State.To);
+                State.To = State.To with { Street = "Birch Road" };
+                Send<Depot>(Key).Keep("changed in the state", State.To);
             }
 
             public void Checked(Address result, Address argument)
@@ -73,7 +75,7 @@ public sealed class CarriedMemberTests
         """;
 
     private static readonly string[] places =
-        ["message", "copy", "call", "result", "endpoint", "event", "result of an effect", "argument of a handler", "after a reset"];
+        ["message", "copy", "call", "result", "endpoint", "event", "result of an effect", "argument of a handler", "after a reset", "changed in the state"];
 
     [Fact]
     public async Task Object_ThatARolledBackVersionSends_KeepsItsNewerMember()

@@ -35,8 +35,9 @@ internal sealed class MemberMerge
         return JsonElement.ParseValue(ref reader);
     }
 
-    /// <summary>The merge for a value that replaces none, and whose objects may have been read in a scope.</summary>
-    public static MemberMerge Within(object scope) => new(default, new ObjectOrigins { Scope = scope });
+    /// <summary>The merge for a value that replaces none. Its objects can be those that this merge knows, or any that
+    /// were read in a scope.</summary>
+    public MemberMerge Within(object scope) => new(default, origins.Within(scope));
 
     /// <summary>The merge for the next write of a value that stays in memory; null if it needs none.</summary>
     public static MemberMerge? Following(WrittenPart written, byte[] merged)

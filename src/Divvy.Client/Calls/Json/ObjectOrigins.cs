@@ -18,13 +18,13 @@ internal sealed class ObjectOrigins
 
     /// <summary>The origins within one value that was written. The application's own objects can be shared between
     /// values, so they are recorded only here. Null: the object occurs twice.</summary>
-    private readonly Dictionary<object, Origin?> written = new(ReferenceEqualityComparer.Instance);
+    private Dictionary<object, Origin?> Written { get; init; } = new(ReferenceEqualityComparer.Instance);
 
     /// <summary>Whether this process has read any value with unknown members.</summary>
     public static bool HasRead => hasRead;
 
     /// <summary>Only the objects that were read in this scope have an origin. Null: all do.</summary>
-    public object? Scope { get; init; }
+    private object? Scope { get; init; }
 
     /// <summary>Whether reading a value with unknown members has created this object.</summary>
     public static bool WasRead<T>(T value) => hasRead && value is not null && read.TryGetValue(value, out _);
@@ -50,11 +50,13 @@ internal sealed class ObjectOrigins
             // A string of the application can be shared by unrelated objects.
             if (instance is string && !WasRead(instance))
                 return;
-            if (!origins.written.TryAdd(instance, origin))
-                origins.written[instance] = null;
+            if (!origins.Written.TryAdd(instance, origin))
+                origins.Written[instance] = null;
         });
         return origins;
     }
+
+    public ObjectOrigins Within(object scope) => new() { Written = Written, Scope = scope };
 
     /// <summary>The part that this very object stands for.</summary>
     public StoredPart? FindSame(WrittenPart part) =>
@@ -84,7 +86,7 @@ internal sealed class ObjectOrigins
     {
         if (part.Instance is not { } instance)
             return null;
-        if (written.TryGetValue(instance, out var origin))
+        if (Written.TryGetValue(instance, out var origin))
             return origin;
         return read.TryGetValue(instance, out origin) && (Scope is null || origin.Scope == Scope) ? origin : null;
     }

@@ -13,14 +13,18 @@ internal static class CarriedMembers
     public static bool Apply<T>(ShapeCodec codec) => ObjectOrigins.HasRead && codec.Needs(typeof(T), Translation.Carry);
 
     /// <summary>Serializes a value once, because a query in it can have side effects.</summary>
+    /// <param name="codec">The serializer of the namespace.</param>
+    /// <param name="value">The value.</param>
+    /// <param name="state">From <see cref="KeptMembers.Preview"/>, for a state that the objects may be part of.</param>
     /// <returns>Its JSON in the form of this build, and in the stored form with the unknown members of its objects. The
     /// latter is null if they have none.</returns>
     /// <exception cref="ShardStoreException">It is unclear which element the members belong to.</exception>
-    public static (byte[] Own, byte[]? Whole) Write<T>(ShapeCodec codec, T value)
+    public static (byte[] Own, byte[]? Whole) Write<T>(ShapeCodec codec, T value, MemberMerge? state)
     {
         var written = ((JsonCallSerializer)codec.Plain).Describe(value, runsQueries: false);
         var own = JsonMarshal.GetRawUtf8Value(written.Json).ToArray();
-        var merged = KeptMembers.Apply(MemberMerge.Within(codec.Scope), written, isUpdate: false, codec);
+        var merge = (state ?? new([])).Within(codec.Scope);
+        var merged = KeptMembers.Apply(merge, written, isUpdate: false, codec);
         var hasUnknownMembers = !own.AsSpan().SequenceEqual(merged);
         return (own, hasUnknownMembers ? codec.Translate(merged, typeof(T), Translation.Write).ToArray() : null);
     }

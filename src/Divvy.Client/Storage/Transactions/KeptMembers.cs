@@ -52,6 +52,23 @@ internal static class KeptMembers
             merges.Remove(holder);
     }
 
+    /// <summary>What the objects of a holder's value would continue if it were written now. Null: nothing.</summary>
+    public static MemberMerge? Preview<T>(object holder, T value, ShardStoreOptions options)
+    {
+        if (!isUsed || FindMerge(holder, value, options) is not { } merge)
+            return null;
+        try
+        {
+            var written = ((JsonCallSerializer)options.Serializer).Describe(value, runsQueries: false);
+            return MemberMerge.Following(written, merge.Apply(written, isUpdate: false, options.Codec.HasHistory));
+        }
+        catch (Exception failure) when (failure is NotSupportedException or InvalidDataException)
+        {
+            // The value is in the middle of a change.
+            return merge;
+        }
+    }
+
     /// <summary>If one holder has unknown members, the next write of another looks for objects that have moved from it.
     /// </summary>
     public static void Share(object? from, object? with)

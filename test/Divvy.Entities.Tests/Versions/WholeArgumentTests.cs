@@ -1,4 +1,3 @@
-using Divvy.Client.Shapes;
 using Divvy.Client.Storage;
 using Divvy.StorageFormats;
 using Divvy.StorageFormats.Shapes;

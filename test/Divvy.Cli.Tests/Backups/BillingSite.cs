@@ -66,7 +66,7 @@ internal sealed class BillingSite(Postgres? database = null, bool hasDisk = true
         (await Bill.AddAsync(0)).ShouldBe(5);
         (await RunAsync("divvy ns list")).ShouldContain("game (paused)");
         (await Bill.AddAsync(0)).ShouldBe(5);
-        (await RunAsync(Recipe.Under("What runs again").Single())).ShouldContain("timers of this namespace are paused");
+        (await RunAsync(Recipe.Under("What runs again").Single())).ShouldMatch("due +1 +timer +Bill +Add");
         await Eventually.Until(async () => await Bill.AddAsync(0) == 105, "the timer");
     }
 

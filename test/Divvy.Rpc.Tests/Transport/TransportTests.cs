@@ -293,12 +293,14 @@ public abstract class TransportTests : IAsyncLifetime
     [Fact]
     public async Task Dispose_WhileTheHandlerReads_CancelsTheRead()
     {
+        var reading = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var ended = new TaskCompletionSource<Exception?>(TaskCreationOptions.RunContinuationsAsynchronously);
         Service.Late = async (requests, _, _) =>
         {
             try
             {
                 await requests.ReadAsync();
+                reading.SetResult();
                 await requests.ReadAsync();
                 ended.SetResult(null);
             }
@@ -310,6 +312,8 @@ public abstract class TransportTests : IAsyncLifetime
         };
         var call = Channel.Open(EchoMethods.Late);
         await call.WriteAsync(new Ping());
+        // A call that ends before it reaches the server never starts the handler.
+        await Eventually.Within(reading.Task, "the first read");
         await call.DisposeAsync();
         (await Eventually.Within(ended.Task, "the end of the read")).ShouldBeAssignableTo<OperationCanceledException>();
         await Eventually.Until(

@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Divvy.Client.Storage;
 using Divvy.StorageFormats.Shapes;
+using Divvy.Types.Tests.Library;
 
 namespace Divvy.Types.Tests;
 
@@ -37,6 +38,14 @@ public sealed class UnclearAdditionTests
         var stored = cluster.Deploy<Basket>().Write(new());
 
         cluster.Deploy<WithNote>().Read(stored).Note.ShouldBe("none");
+    }
+
+    [Fact]
+    public void Comparer_OfAStateThatCannotBeWrittenUntilItIsFilled_IsRejected()
+    {
+        cluster.Deploy<ExactStock>();
+
+        cluster.Reject<CaselessStock>().Cause.ShouldContain("now compares its elements with OrdinalIgnoreCaseComparer");
     }
 
     [Fact]
@@ -96,6 +105,20 @@ public sealed class UnclearAdditionTests
         public string Note { get => field ?? "none"; set; }
 
         public bool IsLocked() => Monitor.IsEntered(gate);
+    }
+
+    public sealed class ExactStock
+    {
+        public Euros Price { get; set; }
+
+        public Dictionary<string, int> Counts { get; set; } = [];
+    }
+
+    public sealed class CaselessStock
+    {
+        public Euros Price { get; set; }
+
+        public Dictionary<string, int> Counts { get; set; } = new(StringComparer.OrdinalIgnoreCase);
     }
 
     public class Open

@@ -29,7 +29,7 @@ internal static class InitialValues
         try
         {
             var isComplete = TryCreate(owner, out var created);
-            value = property.Get!(created);
+            value = TrialCopy.Peek(property, created);
             return isComplete || AssignmentsOf(property, owner).Count == (Initializers.IsUnset(value) ? 0 : 1);
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)

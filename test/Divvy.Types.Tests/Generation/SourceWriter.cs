@@ -27,7 +27,11 @@ internal sealed class SourceWriter(Design design, string name, Random random)
         if (design.Former is { } former)
             WriteState(former, "V1", ("", design));
         if (design.IsSourceGenerated)
-            source.AppendLine($"[JsonSerializable(typeof(State))] public partial class {Context} : JsonSerializerContext;");
+        {
+            var listed = design.Former is null ? "" : "[JsonSerializable(typeof(StateV1))]";
+            source.AppendLine($"[JsonSerializable(typeof(State))]{listed} public partial class {Context} : JsonSerializerContext;");
+        }
+
         source.AppendLine("public static class Version {");
         source.AppendLine($"  public static void Declare(ShardStoreOptions store) {{ {Serializer()} {design.Declarations} }}");
         source.AppendLine("  public static State Make(int number) => number switch {");

@@ -12,6 +12,22 @@ internal static class TrialCopy
     /// <summary>Nested objects are checked when the real write reaches them.</summary>
     public static bool IsCopying => isCopying;
 
+    /// <summary>Gets a member without the checks of a write, which fail if another member cannot be written yet.
+    /// </summary>
+    public static object? Peek(JsonPropertyInfo property, object owner)
+    {
+        var wasCopying = isCopying;
+        isCopying = true;
+        try
+        {
+            return property.Get!(owner);
+        }
+        finally
+        {
+            isCopying = wasCopying;
+        }
+    }
+
     public static object Of(object value, JsonTypeInfo info)
     {
         isCopying = true;

@@ -202,7 +202,10 @@ internal static partial class Allowances
         // After a rewind, the entity's records come again in one delivery, whose turn finds them to be repeats.
         var getsRepeats = history.Happened(TimeSpan.Zero, caller.Ended, Op.Rewind)
             && evidence.Work.Values.Any(one => one.Op == Op.Record && one.Entity == entity);
-        return requests + work + (getsRepeats ? 1 : 0) > history.Settings.Queue;
+        // Each retry or drop by an operator takes one turn for each parked item, even if that turn runs no code.
+        var commands = history.Operations.Count(one => one.Op is Op.Retry or Op.Drop && one.Began <= caller.Ended && one.Ended >= began);
+        var parked = evidence.Work.Values.Count(one => one.Entity == entity && one.MayHaveFailed(one.Attempts.FindAll(run => run.Began <= caller.Ended)));
+        return requests + work + (getsRepeats ? 1 : 0) + (commands * parked) > history.Settings.Queue;
 
         // The recorder does not see when an interrupted run has ended, or a call that was not awaited.
         static TimeSpan LastRequestOf(Run run) =>

@@ -23,6 +23,9 @@ internal sealed record StreamLook(
     /// way, but show that the application had begun.</summary>
     public int Predecessors { get; init; }
 
+    /// <inheritdoc cref="LeaseHistory.Lost"/>
+    public IReadOnlyList<StreamLease> Lost { get; init; } = [];
+
     /// <summary>The time for leases at <see cref="Checkpoint.Latest"/> that have none. It is that of the other leases,
     /// because a worker can crash after it has created only some.</summary>
     public long LatestMs => latestMs ??= Leases.Min(static lease => lease.LatestMs) ?? AtMs;
@@ -30,5 +33,17 @@ internal sealed record StreamLook(
     /// <summary>Where shards begin that have no lease and no ancestor with one.</summary>
     /// <param name="initial">Where the application was told to begin.</param>
     public Checkpoint Beginning(Checkpoint initial) =>
-        Former.Count == 0 && Predecessors == 0 ? initial : FormerStream.BeginningOfNext(initial);
+        Former.Count == 0 && Predecessors == 0 && Lost.Count == 0 ? initial : FormerStream.BeginningOfNext(initial);
+
+    /// <summary>Completes a lease that is about to be created. An application that began after the newest record
+    /// continues a lost lease where it was last seen, because beginning again would skip the unread records.</summary>
+    /// <param name="missing">The lease, as <see cref="ShardSync.Missing"/> returns it.</param>
+    /// <param name="initial">Where the application was told to begin.</param>
+    public StreamLease Complete(StreamLease missing, Checkpoint initial)
+    {
+        var lease = initial == Checkpoint.Latest && Lost.FirstOrDefault(one => one.Key == missing.Key) is { } lost
+            ? missing with { Checkpoint = lost.Checkpoint, LatestMs = lost.LatestMs }
+            : missing;
+        return lease.WithLatestTime(LatestMs) with { StreamEpoch = Epoch };
+    }
 }

@@ -9,13 +9,13 @@ namespace Divvy.Kinesis.Leases;
 
 /// <summary>Looks at streams and their leases together, and notices when a stream was deleted and made again under its
 /// name. What tells the two apart is <see cref="FormerStream"/>'s business, what is done about it the lease store's.
-/// Thread-safe.</summary>
+/// It also reports the leases that their store has lost (<see cref="LeaseHistory"/>). Thread-safe.</summary>
 /// <remarks>The time of a stream's creation is asked for with DescribeStreamSummary, of which an account has twenty a
 /// second: so it is kept for a while, but never when leases are created by it.</remarks>
 /// <param name="source">Where streams are asked for.</param>
 /// <param name="action">What is done about one that was made again.</param>
 /// <param name="application">The application, for messages.</param>
-/// <param name="epochAge">For how long the time of creation is kept.</param>
+/// <param name="epochAge">For how long the time of creation is kept, or longer with many streams.</param>
 /// <param name="time">The clock.</param>
 /// <param name="logger">The log.</param>
 internal sealed partial class StreamWatcher(
@@ -29,11 +29,15 @@ internal sealed partial class StreamWatcher(
     /// <summary>For how long a listing of shards may be older than what a reader has been told.</summary>
     private static readonly TimeSpan listingLag = TimeSpan.FromSeconds(2);
 
+    /// <summary>With many streams, a worker uses at most a quarter of the account's descriptions.</summary>
+    private static readonly TimeSpan describePace = TimeSpan.FromMilliseconds(200);
+
     private readonly ConcurrentDictionary<string, (long? Epoch, long AskedAt)> epochs = new(StringComparer.Ordinal);
 
     /// <summary>The streams that were seen with leases.</summary>
     private readonly ConcurrentDictionary<string, bool> begun = new(StringComparer.Ordinal);
 
+    private readonly ConcurrentDictionary<StreamIdentity, LeaseHistory> histories = new();
     private readonly Lock gate = new();
     private DateTimeOffset? firstLook;
 
@@ -59,6 +63,7 @@ internal sealed partial class StreamWatcher(
             (look, _) = await CompareAsync(stream, keys, read, cancellationToken).ConfigureAwait(false);
         }
 
+        look = look with { Lost = ReportLosses(stream, look) };
         var former = look.Leases.Count == 0 && look.Shards.Count > 0 ? look.Predecessors : look.Former.Count;
         if (former == 0)
             return look;
@@ -98,7 +103,8 @@ internal sealed partial class StreamWatcher(
     {
         // In this order: when the time of creation is still the same afterwards (HasChangedAsync), the shards are of
         // that stream; and of a shard that came from one with a lease that lease is seen.
-        var epoch = await EpochAsync(stream.Name, epochAge, cancellationToken).ConfigureAwait(false);
+        var age = TimeSpan.FromTicks(Math.Max(epochAge.Ticks, describePace.Ticks * (keys.Streams.Count - 1)));
+        var epoch = await EpochAsync(stream.Name, age, cancellationToken).ConfigureAwait(false);
         var listedAt = time.GetUtcNow();
         var shards = await source.ListShardsAsync(stream.Name, cancellationToken).ConfigureAwait(false);
         var all = await read(cancellationToken).ConfigureAwait(false);
@@ -117,6 +123,16 @@ internal sealed partial class StreamWatcher(
             Predecessors = all.Count(lease => keys.IsOfPredecessor(stream, lease)),
         };
         return (look, former.IsCertain);
+    }
+
+    private IReadOnlyList<StreamLease> ReportLosses(StreamIdentity stream, StreamLook look)
+    {
+        var history = histories[stream] = histories.GetValueOrDefault(stream, LeaseHistory.Empty).After(look);
+        if (history.Lost.Count > 0)
+            LogLost(history.Lost.Count, application, stream.Name);
+        if (history.Older > 0)
+            LogOlder(history.Older, application, stream.Name);
+        return history.Lost;
     }
 
     private DateTimeOffset FirstLook(DateTimeOffset now)
@@ -153,6 +169,18 @@ internal sealed partial class StreamWatcher(
         Message = "Stream {Stream} was deleted and re-created: {Count} leases of application {Application} belong to"
             + " the former one; the new one is read from its oldest record")]
     private partial void LogMadeAgain(string stream, int count, string application);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "{Count} leases of application {Application} for stream {Stream} were deleted or lost. They are"
+            + " created again so that no record is skipped, and records may be processed twice")]
+    private partial void LogLost(int count, string application, string stream);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "{Count} leases of application {Application} for stream {Stream} are older than this worker has seen"
+            + " them, so they were restored or replaced. The records after their checkpoints are processed again")]
+    private partial void LogOlder(int count, string application, string stream);
 
     [LoggerMessage(
         Level = LogLevel.Warning,

@@ -98,6 +98,20 @@ public abstract class UnreadRecordsTests(EmulatorFixture emulators)
         failure.Message.ShouldContain(nameof(StreamConsumerOptions.RecreatedStream));
     }
 
+    [EmulatorTheory, InlineData(LeaseStoreKind.Table), InlineData(LeaseStoreKind.Distributor)]
+    [Trait("Category", "Slow")]
+    public async Task Run_StreamIsMadeAgainUnderAWorker_ReadsTheNewOne(LeaseStoreKind store)
+    {
+        await using var application = await StreamApplication.CreateAsync(emulators, store);
+        await application.JoinAsync("w1");
+        await application.PutUntilDeliveredAsync("old");
+
+        await application.MakeStreamAgainAsync(2);
+        await application.PutAsync("new", 0.9);
+
+        await application.Log.WaitForAsync("record new");
+    }
+
     private static async Task ReadAndMakeAgainAsync(StreamApplication application)
     {
         var worker = await application.JoinAsync("w1");

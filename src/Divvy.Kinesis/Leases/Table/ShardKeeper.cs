@@ -13,7 +13,10 @@ internal sealed partial class ShardKeeper(
     TableLeaseStoreOptions options, ILeaseTable table, LeaseLoop loop, KeySurvey survey, ILogger logger)
 {
     /// <summary>After this time a stream is described again.</summary>
-    private static readonly TimeSpan streamAge = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan streamAge = TimeSpan.FromSeconds(10);
+
+    /// <summary>How often a worker asks for a stream that it could not read at its start.</summary>
+    private static readonly TimeSpan adoptionInterval = TimeSpan.FromSeconds(25);
 
     /// <summary>When it is looked again at a stream that is being made, or whose former leases have not all given way.
     /// </summary>
@@ -38,7 +41,7 @@ internal sealed partial class ShardKeeper(
                 var isSoon = isUnsettled && options.SyncInterval > unsettledInterval;
                 var pause = isSoon ? unsettledInterval : options.SyncInterval;
                 await Task.Delay(pause, options.TimeProvider, cancellationToken).ConfigureAwait(false);
-                if (survey.IsAdoptionDue(options.Keys, streamAge))
+                if (survey.IsAdoptionDue(options.Keys, adoptionInterval))
                     await TryAsync(AdoptAsync, cancellationToken).ConfigureAwait(false);
                 if (IsFirst())
                     await TryAsync(SyncAsync, cancellationToken).ConfigureAwait(false);
@@ -117,7 +120,7 @@ internal sealed partial class ShardKeeper(
                 .. ShardSync.Missing(
                     look.Shards, leases, options.ParentsFirst, look.Beginning(options.InitialPosition),
                     shard => options.Keys.KeyOf(stream, shard))
-                    .Select(lease => lease.WithLatestTime(look.LatestMs) with { StreamEpoch = look.Epoch })
+                    .Select(lease => look.Complete(lease, options.InitialPosition))
                     .Select(options.Keys.WithSource),
             ];
         }

@@ -76,7 +76,7 @@ public sealed class TableLeaseStoreOptions
     /// read from its oldest record.</summary>
     public RecreatedStreamAction RecreatedStream { get; init; }
 
-    /// <summary>How often one worker checks for shards that need a lease. Default: 30 seconds, or 1 second if
+    /// <summary>How often one worker checks for shards that need a lease. Default: 10 seconds, or 1 second if
     /// <see cref="ParentsFirst"/> is false, because nothing else then finds children before their parent
     /// ends.</summary>
     public TimeSpan? ShardSyncInterval { get; init; }
@@ -102,7 +102,7 @@ public sealed class TableLeaseStoreOptions
         ParentsFirst = ParentsFirst,
     };
 
-    internal TimeSpan SyncInterval => ShardSyncInterval ?? TimeSpan.FromSeconds(ParentsFirst ? 30 : 1);
+    internal TimeSpan SyncInterval => ShardSyncInterval ?? TimeSpan.FromSeconds(ParentsFirst ? 10 : 1);
 
     /// <summary>The streams' keys, as the store found them when it started.</summary>
     internal LeaseKeys Keys

@@ -25,7 +25,7 @@ internal sealed partial class ShardKeeper(
     private readonly TimeSpan lookInterval = options.ShardSyncInterval * 15;
 
     private readonly StreamWatcher watcher = new(
-        options.Shards, options.RecreatedStream, options.Namespace, options.ShardSyncInterval * 10, time, logger);
+        options.Shards, options.RecreatedStream, options.Namespace, options.ShardSyncInterval * 5, time, logger);
 
     private readonly KeySurvey survey =
         new(options.Namespace, options.Streams, options.Shards, options.OriginalStream, time, logger);
@@ -212,7 +212,7 @@ internal sealed partial class ShardKeeper(
             look = await watcher.LookAsync(stream, options.Keys, ReadAsync, cancellationToken).ConfigureAwait(false);
             leases = [.. look.Leases.Except(look.Former)];
             var due = Missing(stream, look.Shards, leases, look.Beginning(options.InitialPosition))
-                .Select(lease => lease.WithLatestTime(look.LatestMs) with { StreamEpoch = look.Epoch })
+                .Select(lease => look.Complete(lease, options.InitialPosition))
                 .ToDictionary(static lease => lease.Key, StringComparer.Ordinal);
             looks[stream.Name] = (look, due);
             missing = [.. WithoutKept(due.Values, look.Former)];

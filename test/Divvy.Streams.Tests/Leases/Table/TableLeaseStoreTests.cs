@@ -8,6 +8,7 @@ using Divvy.Streams.Leases;
 using Divvy.Streams.Leases.Table;
 using Divvy.TestKit;
 using Divvy.TestKit.Kinesis;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit.Abstractions;
 
@@ -24,6 +25,7 @@ public sealed class TableLeaseStoreTests(EmulatorFixture emulators, ITestOutputH
 
     private readonly string application = EmulatorFixture.NewName("leases");
     private readonly List<(TableLeaseStore Store, RecordingHolder Holder)> workers = [];
+    private readonly CollectedLog log = new(LogLevel.Warning);
     private readonly AmazonDynamoDBClient client = new(
         new BasicAWSCredentials("key", "secret"),
         new AmazonDynamoDBConfig { ServiceURL = $"{emulators.DynamoDb}", AuthenticationRegion = "us-east-1", MaxErrorRetry = 0 });
@@ -35,6 +37,7 @@ public sealed class TableLeaseStoreTests(EmulatorFixture emulators, ITestOutputH
         foreach (var (store, _) in workers)
             await store.DisposeAsync();
         client.Dispose();
+        log.Dispose();
     }
 
     [EmulatorFact]
@@ -253,6 +256,43 @@ public sealed class TableLeaseStoreTests(EmulatorFixture emulators, ITestOutputH
         LeaseRow.Read(LeaseRowTests.Kcl3)!.HasThroughput.ShouldBeTrue();
     }
 
+    [EmulatorFact]
+    public async Task Sync_LeaseIsDeletedUnderAWorkerThatBeganAtLatest_ContinuesAtItsCheckpoint()
+    {
+        var seen = await StartAtCheckpointAsync();
+
+        await client.DeleteItemAsync(application, new() { ["leaseKey"] = new(seen.Lease.Key) });
+
+        await UntilAsync(() => log.Text.Contains("were deleted or lost"), "the warning");
+        (await NextTermAsync(seen)).Lease.Checkpoint.ShouldBe(seen.Lease.Checkpoint);
+    }
+
+    [EmulatorFact]
+    public async Task Sync_LeaseIsRestoredUnderAWorker_IsReported_AndReadFromItsCheckpoint()
+    {
+        var seen = await StartAtCheckpointAsync();
+
+        await client.PutItemAsync(application, At(seen.Lease.Key, "3"));
+
+        await UntilAsync(() => log.Text.Contains("were restored or replaced"), "the warning");
+        (await NextTermAsync(seen)).Lease.Checkpoint.ShouldBe(new Checkpoint("3"));
+    }
+
+    private async Task<LeaseTerm> StartAtCheckpointAsync()
+    {
+        await PutAsync(new(At("shardId-000000000000", "17")) { ["leaseCounter"] = new() { N = "1000" } });
+        await StartAsync("a", 1, epoch: 2000, new StreamIdentity("orders"));
+        await UntilAsync(() => Counts() is [1], "a has the shard");
+        return workers[0].Holder.Held.Values.Single();
+    }
+
+    private async Task<LeaseTerm> NextTermAsync(LeaseTerm former)
+    {
+        LeaseTerm? next = null;
+        await UntilAsync(() => (next = workers[0].Holder.Held.Values.FirstOrDefault(term => term != former)) is not null, "another term");
+        return next!;
+    }
+
     private static Dictionary<string, AttributeValue> At(string key, string checkpoint, string? parent = null)
     {
         var item = new Dictionary<string, AttributeValue>
@@ -289,7 +329,7 @@ public sealed class TableLeaseStoreTests(EmulatorFixture emulators, ITestOutputH
             DynamoDb = client,
             LeaseDuration = TimeSpan.FromSeconds(shards == 30 ? 10 : 4),
         };
-        var worker = (Store: new TableLeaseStore(options), Holder: new RecordingHolder(TimeProvider.System));
+        var worker = (Store: new TableLeaseStore(options, new Logger<TableLeaseStore>(log)), Holder: new RecordingHolder(TimeProvider.System));
         workers.Add(worker);
         using var limit = new CancellationTokenSource(patience);
         await worker.Store.StartAsync(worker.Holder, limit.Token);

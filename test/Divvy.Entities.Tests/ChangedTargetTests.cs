@@ -44,6 +44,19 @@ public sealed class ChangedTargetTests
     }
 
     [Fact]
+    public async Task Target_ThatIsRestoredToTheTimeOfAFormerClusterWithTheseValues_IsRebuilt()
+    {
+        await using var world = await StartAsync(1);
+        var backup = await WriteAroundABackupAsync(world);
+
+        target.Replace(backup with { Owner = $"{backup.Owner}-former" });
+        await world.AdvanceAsync(checkInterval, times: 2);
+
+        world.Log.Text.ShouldContain(Noticed);
+        target.Rows.ShouldBe(["a=12", "b=1", "c=2"]);
+    }
+
+    [Fact]
     public async Task Target_ThatIsReplacedByThatOfAnotherCluster_IsReported_AndLeftAlone()
     {
         await using var world = await StartAsync(1);

@@ -83,7 +83,9 @@ internal static class ClaimPolicy
             return "its target holds the entities of another cluster";
         if (IsCopyWithAnotherName(claim, request))
             return $"its target belongs to {claim.ClusterName}, and {request.ClusterName} has a copy of its values";
-        var hasSuccessor = claim.HasData && claim.Cluster == request.Cluster
+        // A successor never lowers the version. So the other owner of a restored target is a predecessor.
+        var isRestored = request.HasLostRows || request.TargetVersion < claim.Reached;
+        var hasSuccessor = claim.HasData && claim.Cluster == request.Cluster && !isRestored
             && request.Owner is not "" && request.Owner != claim.Owner;
         return hasSuccessor ? "another cluster with a copy of these values has taken over its target" : null;
     }

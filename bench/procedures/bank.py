@@ -11,9 +11,17 @@ PATIENCE = 90
 # An instance may call itself ready for this long after it has stopped serving.
 GREEN_OUTAGE = 30
 
+# The processes are many and short-lived, so they do not optimize their code or spin while they wait.
+FRUGAL = {"DOTNET_TC_CallCounting": "0", "DOTNET_TieredPGO": "0", "DOTNET_gcServer": "0", "DOTNET_ThreadPool_UnfairSemaphoreSpinLimit": "0"}
+
 
 class Finding(AssertionError):
     pass
+
+
+def command_of(is_release):
+    """The words that start the divvy command."""
+    return ["dotnet", app_directory(True) / "command" / "divvy.dll"] if is_release else [DIVVY]
 
 
 def step(method):
@@ -25,8 +33,9 @@ def step(method):
 class Bank(Processes):
     """After each step, `expect` checks that every instance serves the right money, or is not ready and names the cause."""
 
-    def __init__(self, random, count):
+    def __init__(self, random, count, is_release):
         super().__init__()
+        self.is_release, self.command = is_release, command_of(is_release)
         self.random, self.nodes = random, [Node(number) for number in range(count)]
         self.money, self.requests, self.files, self.history = [0] * ACCOUNTS, 0, {}, []
 
@@ -60,9 +69,9 @@ class Bank(Processes):
         settings = [f"--{name}={value}" for name, value in (self.settings_of(node) | changes).items()]
         node.log = self.log_of(node.name)
         node.logged = node.log.stat().st_size if node.log.exists() else 0
-        environment = os.environ | {"TMPDIR": str(self.directory), "DOTNET_TieredPGO": "0", "DOTNET_TC_CallCountThreshold": "2000"}
+        environment = os.environ | FRUGAL | {"TMPDIR": str(self.directory)}
         node.process = self.spawn(
-            node.name, "dotnet", app_directory() / "app.dll", f"--urls=http://127.0.0.1:{node.port}", *settings, *LOGGING, env=environment)
+            node.name, "dotnet", app_directory(self.is_release) / "app.dll", f"--urls=http://127.0.0.1:{node.port}", *settings, *LOGGING, env=environment)
 
     def start_all(self):
         for node in self.random.sample(self.nodes, len(self.nodes)):
@@ -74,7 +83,8 @@ class Bank(Processes):
 
     def divvy(self, *words, may_fail=False, **environment):
         """Returns whether the command has succeeded."""
-        ended = subprocess.run([DIVVY, *map(str, words)], capture_output=True, text=True, cwd=self.directory, timeout=180, env=os.environ | environment)
+        ended = subprocess.run(
+            [*self.command, *map(str, words)], capture_output=True, text=True, cwd=self.directory, timeout=180, env=os.environ | FRUGAL | environment)
         if ended.returncode and not may_fail:
             raise Finding(f"a command of the manual fails: divvy {' '.join(map(str, words))}: {ended.stdout}{ended.stderr}")
         return ended.returncode == 0
@@ -145,10 +155,11 @@ class Bank(Processes):
         self.money = list(money)
         return file
 
-    def resume(self):
+    def resume(self, only=None):
+        """`only` is the one instance that has started so far."""
         self.wait_until_ready()
         self.admin("ns", "resume", "bank")
-        self.expect()
+        self.expect(among=only and [only])
 
     def wait_until_ready(self):
         deadline = now() + PATIENCE
@@ -168,12 +179,12 @@ class Bank(Processes):
             return f"is ready, but does not serve every account: {status} {body[:200]}", True
         return "" if json.loads(body) == self.money else f"serves the balances {body} instead of {self.money}", True
 
-    def expect(self, cause=None, of=None):
+    def expect(self, cause=None, of=None, among=None):
         """Waits until each instance is right. `cause` is the pattern of an outage that `of`, or else any instance, may have."""
         began, green_since = now(), {}
         while True:
             problems = []
-            for node in [node for node in self.nodes if node.process]:
+            for node in among or [node for node in self.nodes if node.process]:
                 problem, is_ready = self.observe(node, cause if of in (None, node) else None)
                 is_green_outage = problem and is_ready
                 since = green_since.setdefault(node, now()) if is_green_outage else green_since.pop(node, None)
@@ -201,14 +212,21 @@ class Bank(Processes):
     def export(self):
         self.save("export", lambda file: self.admin("values", "export", file, "-n", "bank", "--consistent"))
 
+    def resume_half_an_import(self):
+        """It may only succeed if the import has changed nothing or everything. The repeat makes both the same."""
+        if not self.admin("ns", "resume", "bank", may_fail=True) and self.admin("safe", may_fail=True):
+            raise Finding("an import is unfinished, but 'divvy safe' succeeds")
+
     @step
     def import_again(self):
-        command = "values", "import", self.go_back("export", self.export), "-n", "bank", "--replace"
+        command = "values", "import", self.go_back("export", self.export), "-n", "bank", "--pause" if self.is_release else "--replace"
         if self.chooses("interrupted"):
-            importing = self.spawn("import", DIVVY, *command, "--server", self.server)
+            importing = self.spawn("import", *self.command, *command, "--server", self.server)
             time.sleep(self.random.uniform(0.3, 2))
             importing.kill()
             importing.wait()
+            if not self.is_release and self.chooses("resumed by mistake"):
+                self.resume_half_an_import()
         self.admin(*command)
         if self.chooses("repeated after its work has run"):
             self.resume()

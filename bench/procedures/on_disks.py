@@ -6,8 +6,8 @@ ANOTHER_CLUSTER = "(?i)another cluster|other cluster|was removed|restored"
 
 
 class OnDisks(Bank):
-    def __init__(self, random):
-        super().__init__(random, 3)
+    def __init__(self, random, is_release):
+        super().__init__(random, 3, is_release)
 
     def settings_of(self, node):
         settings = {
@@ -28,6 +28,8 @@ class OnDisks(Bank):
                 self.start(node, **{"Divvy:Node:BootstrapExpect": len(self.nodes)})
             time.sleep(self.random.uniform(0, 8))
             self.start(first)
+        elif self.chooses("all start at once"):
+            self.start_all()
         else:
             self.start(first)
             self.wait_until_ready()
@@ -71,6 +73,15 @@ class OnDisks(Bank):
         self.stop_all()
         former = {node: self.move_away(node) for node in self.nodes if node is not survivor}
         self.divvy("store", "recover", "--data-dir", self.disk_of(survivor), "--force-new-cluster", "--pause")
+        if self.chooses("the lost machines return after new writes"):
+            self.start(survivor)
+            self.resume(survivor)
+            self.trade()
+            for node, disk in former.items():
+                disk.rename(self.disk_of(node))
+                self.start(node)
+            self.expect()
+            return
         self.join_others(survivor)
         if self.chooses("an old machine returns"):
             self.return_with(other, former[other], ANOTHER_CLUSTER)

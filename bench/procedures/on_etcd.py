@@ -1,15 +1,14 @@
 """Two instances and a server, which keeps their values in a real etcd."""
 import os, shutil, subprocess
-from bank import Bank, step
-from harness.builds import DIVVY
+from bank import FRUGAL, Bank, step
 from harness.network import ask, free_port, until
 
 STORE = "(?i)etcd|server|session|register"
 
 
 class OnEtcd(Bank):
-    def __init__(self, random):
-        super().__init__(random, 2)
+    def __init__(self, random, is_release):
+        super().__init__(random, 2, is_release)
         self.client, self.peer, self.listen, self.http = (f"127.0.0.1:{free_port()}" for _ in range(4))
         self.members = "--initial-cluster", f"default=http://{self.peer}", "--initial-advertise-peer-urls", f"http://{self.peer}"
         self.start_etcd()
@@ -37,8 +36,8 @@ class OnEtcd(Bank):
 
     def start_server(self):
         self.process = self.spawn(
-            "server", DIVVY, "server", "--etcd", self.client, "--listen", self.listen, "--http", self.http, "--namespace", "bank", "--shards", 4,
-            "--session-ttl", "8s")
+            "server", *self.command, "server", "--etcd", self.client, "--listen", self.listen, "--http", self.http, "--namespace", "bank", "--shards", 4,
+            "--session-ttl", "8s", env=os.environ | FRUGAL)
         until(lambda: ask(int(self.http.split(":")[1]), "GET", "/ready")[0] == 200, "the server", delay=0.5)
 
     def stop_server(self):

@@ -8,16 +8,17 @@ DATABASE = "(?i)database|PostgreSQL"
 
 
 class OnPostgres(Bank):
-    def __init__(self, random):
-        super().__init__(random, 2)
+    def __init__(self, random, is_release):
+        super().__init__(random, 2, is_release)
         self.primary, self.replica = self.enter_context(Postgres()), self.enter_context(Postgres())
         self.hosts = f"127.0.0.1:{self.primary.port},127.0.0.1:{self.replica.port}"
         self.replica.follow(self.primary)
 
     def settings_of(self, node):
+        """The release's manual did not ask to declare the engine."""
         settings = {"Port": node.raft, "Admin": f"127.0.0.1:{node.admin}", "Shards": 4, "SessionTtl": "8s", "ElectionTimeout": "2s"}
         return {f"Divvy:Node:{name}": value for name, value in settings.items()} | {
-            "engine": "postgres", "Divvy:Store:ConnectionString": f"Host={self.hosts};Username=postgres;Database=postgres"}
+            "engine": "" if self.is_release else "postgres", "Divvy:Store:ConnectionString": f"Host={self.hosts};Username=postgres;Database=postgres"}
 
     def tool(self, program, *arguments, check=True):
         subprocess.run([program, "-h", "127.0.0.1", "-p", str(self.primary.port), "-U", "postgres", *arguments], check=check, capture_output=True)

@@ -74,7 +74,10 @@ internal sealed class OwnStore : IAsyncDisposable
     /// <summary>Says what to do about a member that its cluster rejects.</summary>
     public ShardServerException Explain(MemberRejectedException rejected, ServerStoreOptions settings)
     {
+        if (rejected.Remedy is { } remedy)
+            return new(ServerProblem.Disk, $"{rejected.Message}. {remedy}", rejected);
         var add = $"'divvy store members add {string.Join(',', settings.OwnPeerUrls)} --learner'";
+        var remove = rejected.IsRemoved ? "" : $"'divvy store members remove {Store.MemberId:x}' and ";
         return rejected.IsClone
             ? new(
                 ServerProblem.InUse,
@@ -83,8 +86,8 @@ internal sealed class OwnStore : IAsyncDisposable
                 rejected)
             : new(
                 ServerProblem.Disk,
-                $"{rejected.Message}. Move {settings.DataDirectory} aside, run 'divvy store members remove"
-                + $" {Store.MemberId:x}' and {add}, start the server again with an empty directory, and promote it.",
+                $"{rejected.Message}. Move {settings.DataDirectory} aside, run {remove}{add},"
+                + " start the server again with an empty directory, and promote it.",
                 rejected);
     }
 

@@ -58,7 +58,9 @@ internal sealed class ServerAccess(AccessControl control, ShardServerOptions set
     public void Describe(ILogger logger, bool hasPeerSecret = false)
     {
         foreach (var clause in settings.Etcd is null ? OpenPorts.FindOfStore(settings.Store, hasPeerSecret) : [])
-            logger.HasOpenPort(clause);
+            logger.HasWarning(clause);
+        foreach (var clause in settings.Store.EmptySettings)
+            logger.HasWarning(clause);
         var exposed = settings.Ports.Where(port => !IPAddress.IsLoopback(port.Address.Address)).ToList();
         var reached = exposed.Where(port => port.Tls?.AuthorityPath is null).Select(port => port.Address).ToList();
         if (control.Anonymous.Count > 0)

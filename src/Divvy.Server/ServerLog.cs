@@ -46,7 +46,7 @@ internal static partial class ServerLog
     public static partial void SecretNotReloaded(this ILogger logger, string cause);
 
     [LoggerMessage(LogLevel.Warning, "This server {Clause}")]
-    public static partial void HasOpenPort(this ILogger logger, string clause);
+    public static partial void HasWarning(this ILogger logger, string clause);
 
     [LoggerMessage(
         LogLevel.Warning,

@@ -79,7 +79,11 @@ public sealed class ShardServer : IAsyncDisposable
             ReadEtcdMetrics = (url, cancel) => MemberReadings.FetchMetricsAsync(url, settings.EtcdCredentials, cancel),
             MemberOf = settings.NodeStore is null ? null : name => ServerConsole.MemberOf(own!.Store, name),
             IsOnlyNode = settings.NodeStore is null ? null : () => own!.Store.Members.All.Count == 1,
-            Warnings = () => [.. OpenPorts.Find(settings, control.Anonymous, () => own!.Store.HasAuth, HasPeerSecret)],
+            Warnings = () =>
+            [
+                .. OpenPorts.Find(settings, control.Anonymous, () => own!.Store.HasAuth, HasPeerSecret),
+                .. settings.Store.EmptySettings,
+            ],
             ReadRoles = () => ServerAccess.ReportRoles(control),
         };
         coordination = new CoordinationServer(options, client, TimeProvider.System, loggers);

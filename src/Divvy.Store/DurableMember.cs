@@ -5,6 +5,7 @@ using Divvy.Consensus.State;
 using Divvy.Store.Disk;
 using Divvy.Store.Node;
 using Divvy.Store.Peers;
+using Divvy.Store.Recovery;
 using Divvy.Store.Replication;
 using Divvy.Store.Snapshots;
 using Divvy.Store.Wal;
@@ -64,6 +65,7 @@ internal static class DurableMember
             return new MemberStart(identity, replica, raft, durable, state, environment.Transport(identity), disks)
             {
                 Repair = content.Repair,
+                IsNewlyRestored = last == Restoring.Beginning && entries.Count == 0,
             };
         }
         catch

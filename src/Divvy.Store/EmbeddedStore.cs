@@ -128,6 +128,7 @@ public sealed class EmbeddedStore : IAsyncDisposable
         {
             options.Validate();
             var start = DurableMember.Start(options, environment);
+            watch?.IsNewlyRestored = start.IsNewlyRestored;
             return new EmbeddedStore(options, start, environment.Clock, environment.Loggers, watch, environment.Timers);
         }
         catch
@@ -281,6 +282,8 @@ public sealed class EmbeddedStore : IAsyncDisposable
             Limits = new PeerLimits { FrameBytes = 4 * MemberOptions.LargestRequestBytes },
             SnapshotFolder = disks.Snapshots!.Disk.Place,
             Information = () => watch.Node?.Information(),
+            MayConnect = (hello, cancellation) => watch.MayConnect(hello, peers.Tls, cancellation),
+            WasRemoved = member => watch.Node?.WasRemoved(member),
             RenewForGuest = peers.Door is null
                 ? null
                 : lease => watch.Node?.Leases.RenewBlocking(lease, 2 * options.ElectionTimeout),

@@ -52,7 +52,13 @@ public static class EmptyMember
             }
         }
 
-        return options;
+        if (Array.Find(answers, cluster => cluster.ClusterId != options.Identity.ClusterId) is not { } other)
+            return options;
+        var peer = other.Members.FirstOrDefault(member => member.Id == other.AnsweredBy)?.Name;
+        throw new DiskException(
+            $"{options.DataDirectory} is empty, but the peer {peer} is a member of cluster {other.ClusterId:x}, which"
+            + " these peers would not create. If that peer was restored, restore this member from the same file, or"
+            + $" add it: {replacing} For a new cluster, give all members empty directories and the same peers.");
     }
 
     private static async Task<ClusterInformation?> AskAsync(

@@ -26,11 +26,7 @@ public sealed class StoreMembers
     internal GuestRequests Guests => node.Guests;
 
     /// <summary>True is for ever.</summary>
-    public bool WasRemoved(ulong id)
-    {
-        lock (node.State.Gate)
-            return node.State.Machine.Members.WasRemoved(new NodeId(id));
-    }
+    public bool WasRemoved(ulong id) => node.WasRemoved(new NodeId(id));
 
     /// <summary>Adds a learner under an id of the caller's choice.</summary>
     public ValueTask<MemberOutcome> AddAsync(ulong id, string name, string url, CancellationToken cancellationToken) =>

@@ -45,10 +45,14 @@ internal static class RaiseGenerationsCommand
                     $"Marked the store as restored. Namespaces: {spaces}; sessions ended: {sessions}. The servers raise"
                         + " the generations and accept sessions again after the longest session TTL plus 2 s, and"
                         + " after at least 12 s.");
-                if (spaces == 0 && layout.Prefix.Length == 0)
-                    call.Note("No namespace was found. If the servers have a --prefix, run this again with it.");
+                if (spaces == 0)
+                {
+                    call.Note("No namespace was found, so none is paused. Unless the store is empty, run this again"
+                        + " with the servers' --prefix, or without one if they have none.");
+                }
+
                 call.Note(paused.Select(space => $"{space} is paused until you run 'divvy ns resume {space}'."
-                    + $" 'divvy entities status -n {space}' shows the work that will run."));
+                    + $" 'divvy entities pending -n {space}' shows the work that will run."));
                 return ExitCode.Ok;
             });
     }

@@ -99,12 +99,9 @@ internal static class RecoveryCommand
         ? path
         : throw new CommandException(ExitCode.NotFound, $"{path} does not exist");
 
-    private static Option<string> Folder(string description) => new("--data-dir")
-    {
-        Description = description,
-        HelpName = "DIR",
-        Required = true,
-    };
+    private static Option<string> Folder(string description) =>
+        new Option<string>("--data-dir") { Description = description, HelpName = "DIR", Required = true }
+            .Require(folder => !string.IsNullOrWhiteSpace(folder), "--data-dir is empty: name a directory.");
 
     private static string Describe(List<PausedWork>? paused) =>
         string.Concat((paused ?? []).SelectMany(work => work.ToLines()).Select(line => Environment.NewLine + line));

@@ -2,6 +2,8 @@ using System.CommandLine;
 using System.Globalization;
 using Divvy.Access.Text;
 using Divvy.Commands.Output;
+using Divvy.Rpc;
+using Divvy.Rpc.Etcd;
 using Divvy.Store.Recovery;
 
 namespace Divvy.Cli.StoreAdmin;
@@ -20,10 +22,19 @@ internal static class SnapshotCommand
             async (call, cancel) =>
             {
                 var path = call.Parsed.GetRequiredValue(file);
+                var source = call.Client.Endpoints[0];
+                var status = await call.Client.CallAsync(source, EtcdMethods.Status, new StatusRequest(), cancel);
                 long bytes;
                 using (var bar = verb.Progress("Saving"))
                     bytes = await SnapshotDownload.SaveAsync(call.Client, path, bar.Report, cancel);
                 call.Say(new { File = path, Bytes = bytes }, $"Saved {path}: {bytes} bytes.");
+                if (status.Leader == 0)
+                {
+                    await call.Console.Error.WriteLineAsync(
+                        $"Warning: {source.Authority} has no leader, so the snapshot can lack any later writes.",
+                        CancellationToken.None);
+                }
+
                 return ExitCode.Ok;
             });
     }

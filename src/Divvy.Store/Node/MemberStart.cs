@@ -16,4 +16,7 @@ internal sealed record MemberStart(
 {
     /// <summary>What a crash had torn from the end of the log; null: nothing.</summary>
     public string? Repair { get; init; }
+
+    /// <summary>It was restored from a backup, and has stored no entry since.</summary>
+    public bool IsNewlyRestored { get; init; }
 }

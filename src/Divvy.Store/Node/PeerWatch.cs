@@ -1,5 +1,6 @@
 using Divvy.Consensus.Raft;
 using Divvy.Store.Metrics;
+using Divvy.Store.Recovery;
 using Divvy.Store.Replication;
 using Divvy.Store.Peers;
 using Microsoft.Extensions.Logging;
@@ -15,6 +16,27 @@ internal sealed class PeerWatch(StoreMetrics metrics, ILogger logger) : IPeerObs
 
     /// <summary>False: the member's host handles a removal, and no operator needs to.</summary>
     public bool LogsRemoval { get; init; } = true;
+
+    /// <inheritdoc cref="MemberStart.IsNewlyRestored"/>
+    public bool IsNewlyRestored { get; set; }
+
+    /// <summary>See <see cref="RestoredMember"/>. A member publishes its URLs only after it has caught up.</summary>
+    public bool MayConnect(Hello hello, PeerTlsOptions? tls, CancellationToken cancellationToken)
+    {
+        if (!IsNewlyRestored || Node?.CaughtUp.IsCompleted == true)
+            return true;
+        try
+        {
+            return Node is not null && RestoredMember.TryCheck(hello, tls, cancellationToken);
+        }
+        catch (MemberRejectedException rejected)
+        {
+            // It may have caught up and published during the check.
+            if (!Node!.CaughtUp.IsCompleted)
+                Node.Fail(rejected);
+            return false;
+        }
+    }
 
     public void RoundTrip(NodeId peer, TimeSpan time) => metrics.Peers.RoundTrip(peer.Value, time);
 
@@ -36,10 +58,14 @@ internal sealed class PeerWatch(StoreMetrics metrics, ILogger logger) : IPeerObs
         metrics.Snapshots.ReceivedSynced(synchronising);
     }
 
+    /// <summary>It stops, because the members that a recovery has removed can still have a quorum among themselves.
+    /// </summary>
     public void RemovedFromCluster(NodeId says)
     {
-        if (LogsRemoval)
-            logger.LogRemoved(says.ToString());
+        if (!LogsRemoval)
+            return;
+        logger.LogRemoved(says.ToString());
+        Node?.Fail(new MemberRejectedException("this member was removed from its cluster") { IsRemoved = true });
     }
 
     public void Duplicated(string reason) => Node?.Fail(new MemberRejectedException(reason) { IsClone = true });

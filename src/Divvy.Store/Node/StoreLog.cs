@@ -23,7 +23,7 @@ internal static partial class StoreLog
 
     [LoggerMessage(
         Level = LogLevel.Critical,
-        Message = "This member was removed from its cluster, as member {Says} reports; it can stop now. To let it join"
+        Message = "This member was removed from its cluster, as member {Says} reports, and stops. To let it join"
             + " again, add it as a new member and start it with an empty data directory")]
     public static partial void LogRemoved(this ILogger logger, string says);
 

@@ -237,6 +237,13 @@ internal sealed class StoreNode : IAuthNode, IMemberState, IReplicatedState, IAs
         metrics.KeepOnly(State.Members().Members.Select(member => member.Id.Value).ToHashSet());
     }
 
+    /// <summary>True is for ever.</summary>
+    public bool WasRemoved(NodeId member)
+    {
+        lock (State.Gate)
+            return State.Machine.Members.WasRemoved(member);
+    }
+
     /// <summary>What a process that wants to join is told.</summary>
     public ClusterInformation Information()
     {

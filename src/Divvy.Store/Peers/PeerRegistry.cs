@@ -89,6 +89,9 @@ internal sealed class PeerRegistry(PeerLinkContext context) : IAsyncDisposable
     {
         var remote = socket.Remote;
         var answer = hello.AsksForInformation ? Inform(hello) : Admit(hello);
+        if (answer.Status == HelloStatus.Accepted && !hello.AsksForInformation
+            && !context.Options.MayConnect(hello, cancellationToken))
+            answer = Answer(HelloStatus.Busy, "it was restored, and must first ask the caller for its members");
         if (answer.Status == HelloStatus.Accepted && InboundOf(hello.From) is { } first
             && first.KeepsSending(cancellationToken))
         {
@@ -222,9 +225,13 @@ internal sealed class PeerRegistry(PeerLinkContext context) : IAsyncDisposable
             return Answer(HelloStatus.WrongMember, $"this is member {options.Self}, not {hello.To}");
         if (hello.From == options.Self || hello.From.IsNone)
             return Answer(HelloStatus.WrongMember, $"{hello.From} is not the id of another member");
+        // Only the stored state knows those that were removed before this process started, as by a recovery.
+        var wasRemoved = Find(hello.From) is null ? options.WasRemoved(hello.From) : false;
+        if (wasRemoved is null)
+            return Answer(HelloStatus.Busy, "it is still starting");
         lock (gate)
         {
-            if (removed.Contains(hello.From))
+            if (wasRemoved.Value || removed.Contains(hello.From))
                 return Answer(HelloStatus.Removed, $"member {hello.From} was removed from the cluster");
             if (links.ContainsKey(hello.From) || strangers.Contains(hello.From))
                 return Answer(HelloStatus.Accepted, "");

@@ -58,6 +58,12 @@ public sealed record PeerTransportOptions
     /// <summary>How long a snapshot transfer can stall before both sides abandon it. Default: 30 seconds.</summary>
     public TimeSpan SnapshotStallTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>Whether a member of this cluster may send messages now. It can block.</summary>
+    internal Func<Hello, CancellationToken, bool> MayConnect { get; init; } = static (_, _) => true;
+
+    /// <summary>Whether the member's stored state lists another one as removed; null: it cannot be read yet.</summary>
+    internal Func<NodeId, bool?> WasRemoved { get; init; } = static _ => false;
+
     /// <summary>Renews a lease for a <see cref="GuestRenewal"/>, and blocks meanwhile. Null: there are none.</summary>
     internal Func<long, TimeSpan?>? RenewForGuest { get; init; }
 

@@ -14,10 +14,13 @@ namespace Divvy.Store.Recovery;
 /// <para>The ids are derived from the list, the token and the snapshot: members of the old cluster, and members that
 /// somebody starts on empty folders with the same list, are of another cluster and are refused. The entry is not the
 /// one that empty members begin at, so a folder that a crash left half made is not taken for a new one.</para>
+/// <para>A single member need not agree with others, so each of its restores gets new ids. For several, see
+/// <see cref="RestoredMember"/>.</para>
 /// </summary>
 internal static class Restoring
 {
-    private static readonly EntryId beginning = new(new Term(1), new LogIndex(2));
+    /// <summary>No other snapshot ends here, because the first election begins the second term.</summary>
+    public static readonly EntryId Beginning = new(new Term(1), new LogIndex(2));
 
     /// <exception cref="SnapshotDamagedException">The snapshot is not as it was written.</exception>
     /// <exception cref="DiskException">The folder is not empty, or cannot be written.</exception>
@@ -42,7 +45,9 @@ internal static class Restoring
         var mark = Path.Combine(folder, MemberDisks.RestoreMark);
         File.Create(mark).Dispose();
         DiskSync.SyncDirectory(folder);
-        var identity = Restore(head, state, disks, options, bumpRevision, pause);
+        var isAlone = options.InitialCluster.Count <= 1;
+        var own = isAlone ? options with { ClusterToken = $"{options.ClusterToken}/{Guid.NewGuid():N}" } : options;
+        var identity = Restore(head, state, disks, own, bumpRevision, pause);
         File.Delete(mark);
         DiskSync.SyncDirectory(folder);
         return identity;
@@ -63,7 +68,7 @@ internal static class Restoring
         // Alarms were about the old members; what is still wrong is found again.
         foreach (var alarm in state.Alarms.All.ToList())
             state.Alarms.Apply(new AlarmCommand(alarm, Raise: false));
-        state.Load(beginning, MembershipState.Of([.. state.Members.All.Select(member => member.Id)]));
+        state.Load(Beginning, MembershipState.Of([.. state.Members.All.Select(member => member.Id)]));
         var capture = new StateCapture(identity.ClusterId, state);
         SnapshotWriter.Write(disks.Snapshots!, capture, static step => step());
         using var log = WriteAheadLog.Create(

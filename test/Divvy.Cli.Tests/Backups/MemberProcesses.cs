@@ -39,6 +39,8 @@ internal sealed class MemberProcesses : IAsyncDisposable
 
     public Task WaitForLineAsync(int member, string text) => running[member]!.WaitForLineAsync(line => line.Contains(text), text);
 
+    public Task<int> WaitForExitAsync(int member) => running[member]!.WaitForExitAsync();
+
     public Task WaitForReadinessAsync(bool isReady, params int[] members) => Eventually.HoldsAsync(async () =>
     {
         foreach (var member in members)

@@ -30,6 +30,21 @@ public sealed class DurableServerTests : IDisposable
         (await again.GetAsync(EtcdRange.Key("kept"))).Items.Single().Value.ToArray().ShouldBe("yes"u8.ToArray());
     }
 
+    [InstalledFact("bash"), Trait("Category", "Slow")]
+    public async Task Server_WithAnEmptyDataFolderFlag_WarnsAtItsStartAndInDoctor()
+    {
+        var node = new Node("single", folder.Path);
+        var script = $"cd \"$0\"; exec \"$1\" server --data-dir '' --listen {node.Listen} --http {node.Http}";
+        await using var server = ChildProcess.Start("bash", ["-c", script, folder.Path, Path.Combine(AppContext.BaseDirectory, "divvy")]);
+        await server.WaitForLineAsync(line => line.Contains("Server is ready"), "the server is ready");
+
+        var console = new CapturedConsole();
+        await console.RunAsync("doctor", "--server", node.Http);
+
+        server.Lines.ShouldContain(line => line.Contains("present but empty"));
+        console.Output.ShouldContain("present but empty");
+    }
+
     [Fact]
     [Trait("Category", "Slow")]
     public async Task Server_DataFolderInUse_NamesItAndEnds()
@@ -134,6 +149,31 @@ public sealed class DurableServerTests : IDisposable
 
         (await back.WaitForExitAsync()).ShouldBe(1, back.Tail());
         back.Lines.ShouldContain(line => line.Contains("it is an old copy") && line.Contains("divvy store members remove"));
+    }
+
+    [Fact, Trait("Category", "Slow")]
+    public async Task Servers_ThatReturnAfterARecovery_Exit_AndTheSurvivorKeepsItsWrites()
+    {
+        Node[] nodes = [new("n1", folder.Path), new("n2", folder.Path), new("n3", folder.Path)];
+        string[] peers = ["--peers", string.Join(',', nodes.Select(node => $"{node.Name}={node.PeerUrl}"))];
+        foreach (var process in await Task.WhenAll(nodes.Select(node => node.StartAsync(peers))))
+            await process.DisposeAsync();
+        await using (var recovery = DivvyProcess.Start("store", "recover", "--data-dir", nodes[0].Folder, "--force-new-cluster"))
+            (await recovery.WaitForExitAsync()).ShouldBe(0, recovery.Tail());
+        await using var survivor = await nodes[0].StartAsync("--peer-url", nodes[0].PeerUrl);
+        await using var client = nodes[0].Connect();
+        await client.PutAsync("later", "1"u8.ToArray());
+
+        await using var second = nodes[1].Begin(peers);
+        await using var third = nodes[2].Begin(peers);
+
+        foreach (var returned in new[] { second, third })
+        {
+            (await returned.WaitForExitAsync()).ShouldBe(1, returned.Tail());
+            returned.Lines.ShouldContain(line => line.Contains("was removed from its cluster") && line.Contains("members add"));
+        }
+
+        (await client.GetAsync(EtcdRange.Key("later"))).First.ShouldNotBeNull();
     }
 
     [Fact, Trait("Category", "Slow")]

@@ -46,6 +46,8 @@ internal sealed class FlagReader
         var read = new List<string>();
         foreach (var flag in FlagTable.All)
         {
+            if (flag is TakenFlag && variable(flag.Variable)?.Trim() is "")
+                Notes.Add($"{flag.Variable} is present but empty, and has no effect.");
             if (variable(flag.Variable)?.Trim() is not { Length: > 0 } value || typed.Contains(flag.Name)
                 || (flag is TakenFlag taken && Settings.ContainsKey(taken.Option)))
                 continue;

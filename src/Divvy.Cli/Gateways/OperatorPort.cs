@@ -44,9 +44,12 @@ internal static class OperatorPort
                 : new AccessRule(AccessRole.Operate, endpoint.DisplayName)));
         app.MapPrometheusScrapingEndpoint();
         app.MapGet("/health", () => "ok");
-        app.MapGet("/ready", () => router.Table.Count > 0
-            ? Results.Text("ok")
-            : Results.Text("no routing table yet", statusCode: StatusCodes.Status503ServiceUnavailable));
+        app.MapGet("/ready", () => ExplainUnready(router) is { } cause
+            ? Results.Text(cause, statusCode: StatusCodes.Status503ServiceUnavailable)
+            : Results.Text("ok"));
         return app;
     }
+
+    private static string? ExplainUnready(ShardRouter router) =>
+        router.StoreLoss ?? (router.Table.Count == 0 ? "no routing table yet" : null);
 }

@@ -81,6 +81,10 @@ public sealed class ShardRouter : IAsyncDisposable
     /// <summary>The current routing table. It is empty until the first snapshot arrives.</summary>
     public RoutingTable Table => Volatile.Read(ref table);
 
+    /// <summary>A server's statement that the store has lost changes, which stands until the next table arrives; null:
+    /// there is none (D9).</summary>
+    internal string? StoreLoss { get; private set; }
+
     internal ProxyLog Proxies { get; init; }
 
     internal TimeProvider Time => time;
@@ -239,6 +243,8 @@ public sealed class ShardRouter : IAsyncDisposable
                     logger.StreamLost(options.Namespace, channel.Target, Table.Revision.Value, failure.Message);
                 LastFailure = failure;
                 isOfLostHistory |= failure.Code == RpcStatusCode.OutOfRange;
+                if (failure.Code is RpcStatusCode.OutOfRange or RpcStatusCode.DataLoss)
+                    StoreLoss = failure.Detail;
             }
             catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
             {
@@ -301,7 +307,7 @@ public sealed class ShardRouter : IAsyncDisposable
                 PassLimits(before.Find(new ShardId(route.Shard))?.Address, route.Owner?.Address);
             var change = RoutingMessages.ToChange(update);
             Update(current => (isOfLostHistory ? RoutingTable.Empty : current).Apply(change));
-            isOfLostHistory = false;
+            (isOfLostHistory, StoreLoss) = (false, null);
             foreach (var address in RoutingMessages.LostOwners(update, before))
                 lanes.GetValueOrDefault(address)?.Abandon();
             if (update.Snapshot)

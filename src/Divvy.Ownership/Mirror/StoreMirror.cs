@@ -43,6 +43,9 @@ public sealed class StoreMirror
     private readonly string rangeEnd;
     private readonly Lock gate = new();
     private readonly TaskCompletionSource superseded = NewSignal();
+
+    // Not disposed: it has no timer.
+    private readonly CancellationTokenSource lossNoted = new();
     private Action<MirrorUpdate>[] observers = [];
     private TaskCompletionSource changed = NewSignal();
     private volatile StoreSnapshot current = StoreSnapshot.Empty;
@@ -73,7 +76,7 @@ public sealed class StoreMirror
     public bool IsSynced => current.Revision != Revision.None;
 
     /// <summary>The store lacks changes that the mirror has seen. The mirror then never changes again.</summary>
-    internal bool StoreWentBack => wentBack;
+    internal bool StoreWentBack => wentBack || lossNoted.IsCancellationRequested;
 
     /// <summary>Called once, on the mirror's loop, when <see cref="StoreWentBack"/> becomes true.</summary>
     internal Func<Task>? Stopped { get; set; }
@@ -124,6 +127,7 @@ public sealed class StoreMirror
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         var backoff = new Backoff(time);
+        using var following = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, lossNoted.Token);
         while (!cancellationToken.IsCancellationRequested)
         {
             try
@@ -132,10 +136,10 @@ public sealed class StoreMirror
                 {
                     await WatchForRaiseAsync(cancellationToken).ConfigureAwait(false);
                 }
-                else if (await TryReadEverythingAsync(cancellationToken).ConfigureAwait(false))
+                else if (!StoreWentBack && await TryReadEverythingAsync(following.Token).ConfigureAwait(false))
                 {
                     backoff.Reset();
-                    await FollowAsync(cancellationToken).ConfigureAwait(false);
+                    await FollowAsync(following.Token).ConfigureAwait(false);
                 }
                 else
                 {
@@ -147,6 +151,10 @@ public sealed class StoreMirror
             catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
             {
                 return;
+            }
+            catch (OperationCanceledException) when (lossNoted.IsCancellationRequested)
+            {
+                // The next round stops following.
             }
             catch (EtcdException failure)
             {
@@ -163,6 +171,9 @@ public sealed class StoreMirror
         lock (gate)
             lastWrite = lastWrite?.Revision > write.Revision ? lastWrite : write;
     }
+
+    /// <summary>The store lacks a write that it has acknowledged through any server.</summary>
+    internal void NoteLoss() => lossNoted.CancelSafely();
 
     internal void ForgetWrite(LastWrite write)
     {

@@ -68,7 +68,8 @@ internal sealed class RoutingPublisher(
     public async ValueTask HandleAsync(
         WatchRoutingRequest request, IRpcWriter<RoutingUpdate> responses, RpcServerContext context)
     {
-        using var place = limit.Enter();
+        // A router keeps its table while servers are unavailable, but not when their store has lost its routes.
+        using var place = limit.Enter(ifStopped: RpcStatusCode.DataLoss);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, limit.Stopping);
         var caller = context.FindFeature<Caller>();
         var subscriber = new RoutingSubscriber(

@@ -13,10 +13,11 @@ internal sealed class StreamLimit(int most) : IDisposable
 
     /// <summary>Takes a place; disposing what is returned gives it back.
     /// <exception cref="RpcException">There is none, or the streams were stopped for a cause.</exception></summary>
-    public IDisposable Enter()
+    /// <param name="ifStopped">The status of the latter.</param>
+    public IDisposable Enter(RpcStatusCode ifStopped = RpcStatusCode.Unavailable)
     {
         if (cause is not null)
-            throw new RpcException(RpcStatusCode.Unavailable, cause);
+            throw new RpcException(ifStopped, cause);
         if (Interlocked.Increment(ref count) <= most)
             return new Place(this);
         Interlocked.Decrement(ref count);

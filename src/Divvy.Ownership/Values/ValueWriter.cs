@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Divvy.Access.Roles;
 using Divvy.Client.Etcd;
 using Divvy.Coordination;
 using Divvy.Coordination.Layout;
@@ -22,8 +23,8 @@ namespace Divvy.Ownership.Values;
 /// transaction that also reads the reason. The parent of a split or merge has no record, and is fenced by
 /// <see cref="ParentFence"/>. Nothing is retried here: that is up to the owner.</para>
 /// <para>A restored store has the former records again, so those conditions hold there for an owner whose memory is
-/// ahead of it. So a transaction also needs the server's <see cref="LastWrite"/>, and nothing is written from when a
-/// restore is known until the generations are raised (D7).</para></remarks>
+/// ahead of it. So a transaction also needs the owner's previous write and the server's <see cref="LastWrite"/>, and
+/// nothing is written from when a restore is known until the generations are raised (D7).</para></remarks>
 internal sealed class ValueWriter(
     IEtcdClient store,
     StoreLayout layout,
@@ -50,7 +51,7 @@ internal sealed class ValueWriter(
 
         var known = FindRecord(request.Namespace, request.Shard);
         var table = IsOwner(request, known.Record) ? tables.Find(request.Namespace) : null;
-        var write = new Write(request, table);
+        var write = new Write(request, table, FloorOf(request), context);
         try
         {
             if (await TryWriteBatchAsync(write, known).ConfigureAwait(false) is not { } revision)
@@ -105,6 +106,13 @@ internal sealed class ValueWriter(
 
         return setsValues;
     }
+
+    /// <summary>The shard's stamp is above this if the store has the owner's previous write. Null: the owner is of an
+    /// earlier version, or the store is an embedded one, whose own restore ends all sessions.</summary>
+    private byte[]? FloorOf(WriteValuesRequest request) =>
+        request.Previous > 0 && options.MemberId == 0
+            ? ValueCodec.StampOf(request.Generation, request.Previous - 1)
+            : null;
 
     private VersionedShard FindRecord(string space, string shard) =>
         mirror.Current.Get(space).Shards.GetValueOrDefault(new ShardId(shard));
@@ -165,7 +173,18 @@ internal sealed class ValueWriter(
             return new(await WriteParentAsync(request, last, result.Revision, cancellationToken).ConfigureAwait(false));
         if (!StoreCodec.TryDecode(stored.Value.Span, shard, out var record, out _) || !IsOwner(request, record))
             return new(new() { Fenced = true });
+        if (write.Floor is { } floor && !(last?.Value.Span.SequenceCompareTo(floor) > 0))
+            throw ReportLoss(write);
         return new(null, new(record, new Revision(stored.ModRevision)), IsFirst: last is null);
+    }
+
+    /// <summary>The server stops, so that no other owner accepts what the lost write has caused. A caller that hosts
+    /// only some namespaces cannot stop it for the others.</summary>
+    private RpcException ReportLoss(Write write)
+    {
+        if (write.Context.FindFeature<Caller>()?.May(AccessRole.Host, null) != false)
+            mirror.NoteLoss();
+        return Restored();
     }
 
     /// <exception cref="RpcException">The store has lost the write.</exception>
@@ -189,7 +208,11 @@ internal sealed class ValueWriter(
         EtcdCompare[] isNext = isFirst
             ? [EtcdCompare.Missing(stampKey), EtcdCompare.Missing(layout.DatabaseMark(request.Namespace))]
             : [EtcdCompare.Value(stampKey).Less(stamp)];
-        EtcdCompare[] isSameHistory = earlier is null ? [] : [earlier.IsKept];
+        EtcdCompare[] isSameHistory =
+        [
+            .. earlier is null ? (EtcdCompare[])[] : [earlier.IsKept],
+            .. write.Floor is { } floor ? [EtcdCompare.Value(stampKey).Greater(floor)] : (EtcdCompare[])[],
+        ];
         var txn = EtcdTxn
             .If([EtcdCompare.ModRevision(recordKey).Equal(known.Revision.Value), .. isNext, .. isSameHistory])
             .Then(request.Changes.Count > 0
@@ -257,7 +280,8 @@ internal sealed class ValueWriter(
         WriteValuesResponse? Response, VersionedShard Stored = default, bool IsFirst = false);
 
     /// <summary>A request, with what all its attempts share.</summary>
-    private readonly record struct Write(WriteValuesRequest Request, LocalTable? Table)
+    private readonly record struct Write(
+        WriteValuesRequest Request, LocalTable? Table, byte[]? Floor, RpcServerContext Context)
     {
         public byte[] Stamp { get; } = ValueCodec.StampOf(Request.Generation, Request.Sequence);
 

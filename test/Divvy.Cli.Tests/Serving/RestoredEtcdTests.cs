@@ -5,7 +5,7 @@ using Divvy.TestKit.Etcd;
 
 namespace Divvy.Cli.Tests.Serving;
 
-/// <summary>A server keeps running while its etcd is restarted, or restored with etcd's own tools.</summary>
+/// <summary>A server, an instance and a gateway keep running while their etcd is restarted, or restored with etcd's own tools.</summary>
 [Trait("Category", "Slow")]
 public sealed class RestoredEtcdTests
 {
@@ -21,9 +21,16 @@ public sealed class RestoredEtcdTests
         using var http = new HttpClient();
         await using var etcd = await EtcdProcess.StartNewAsync();
         var admin = $"127.0.0.1:{FreePort.Probe()}";
+        var (listen, view) = ($"127.0.0.1:{FreePort.Probe()}", $"127.0.0.1:{FreePort.Probe()}");
         await using var server = DivvyProcess.Start(
-            "server", "--etcd", etcd.Endpoint, "--namespace", "default", "--listen", $"127.0.0.1:{FreePort.Probe()}", "--http", admin);
+            "server", "--etcd", etcd.Endpoint, "--namespace", "default", "--listen", listen, "--http", admin);
         await server.WaitForLineAsync(line => line.Contains("Server is ready"), "the server is ready");
+        await using var instance = DivvyProcess.Start(
+            "client", "--server", listen, "--clients", "1", "--duration", "0s", "--http", $"{FreePort.Probe()}");
+        await using var gateway = DivvyProcess.Start(
+            "gateway", "--server", listen, "--key", "/{key}", "--listen", $"{FreePort.Probe()}", "--http", view);
+        await gateway.WaitForLineAsync(line => line.Contains("gateway of default"), "the gateway is there");
+        await WaitForGatewayAsync(HttpStatusCode.OK, "ok");
         await etcd.ControlAsync("snapshot", "save", directory.File("backup"));
         await RunAsync("ns", "create", "before-restart", "--shards", "2", "--server", admin);
         await etcd.RestartAsync();
@@ -48,14 +55,24 @@ public sealed class RestoredEtcdTests
             console.Output.ShouldContain("raise-generations");
         }
 
+        await WaitForGatewayAsync(HttpStatusCode.ServiceUnavailable, "raise-generations");
+
         await RunAsync("store", "raise-generations", "--endpoints", etcd.Endpoint);
 
         await Eventually.Until(() => server.Lines.Count(line => line.Contains("Server is ready")) == 2, "the new server");
         var namespaces = await RunAsync("ns", "list", "--server", admin);
         namespaces.ShouldContain("default");
         namespaces.ShouldNotContain("lost");
+        await WaitForGatewayAsync(HttpStatusCode.OK, "ok");
         server.Terminate();
         (await server.WaitForExitAsync()).ShouldBe(0, server.Tail());
+
+        Task WaitForGatewayAsync(HttpStatusCode status, string text) => Eventually.HoldsAsync(async () =>
+        {
+            using var response = await http.GetAsync(new Uri($"http://{view}/ready"));
+            response.StatusCode.ShouldBe(status, gateway.Tail());
+            (await response.Content.ReadAsStringAsync()).ShouldContain(text);
+        });
     }
 
     private static async Task<string> RunAsync(params string[] words)

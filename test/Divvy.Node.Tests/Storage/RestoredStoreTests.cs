@@ -8,6 +8,8 @@ namespace Divvy.Node.Tests.Storage;
 /// <summary>A restored store shows the former owner and an earlier stamp, so an owner that has outlived it would pass the fence (D7).</summary>
 public sealed class RestoredStoreTests : IAsyncLifetime
 {
+    private const long Sequence = 1L << 40;
+
     private readonly StoreBench bench = new();
 
     public Task InitializeAsync() => bench.OwnAsync(1);
@@ -35,6 +37,25 @@ public sealed class RestoredStoreTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Write_ToAStoreThatLacksTheOwnersPreviousOne_IsRejected_AndStopsTheServer()
+    {
+        await ShouldRejectAsync(previous: Sequence - 1);
+
+        bench.Mirror.StoreWentBack.ShouldBeTrue();
+    }
+
+    [Fact]
+    public async Task Write_AfterTheOwnersPreviousOne_IsStored_AlsoWhenItIsRepeated()
+    {
+        await WriteAsync(Sequence - 1);
+
+        (await WriteAsync(previous: Sequence - 1)).Fenced.ShouldBeFalse();
+        (await WriteAsync(previous: Sequence - 1)).Fenced.ShouldBeFalse();
+
+        bench.Mirror.StoreWentBack.ShouldBeFalse();
+    }
+
+    [Fact]
     public async Task Write_AfterTheLastStampWasDeleted_IsStored()
     {
         await bench.Etcd.PutAsync("/stamps/other/0", "stamp"u8.ToArray());
@@ -48,20 +69,21 @@ public sealed class RestoredStoreTests : IAsyncLifetime
         bench.Mirror.LastWrite!.Key.ShouldBe("/stamps/game/0");
     }
 
-    private async Task ShouldRejectAsync()
+    private async Task ShouldRejectAsync(long previous = 0)
     {
-        (await Should.ThrowAsync<RpcException>(WriteAsync)).Message.ShouldContain("the store was restored");
+        (await Should.ThrowAsync<RpcException>(() => WriteAsync(previous: previous))).Message.ShouldContain("the store was restored");
         (await CountValuesAsync()).ShouldBe(0);
     }
 
     private async Task<int> CountValuesAsync() => (await bench.Etcd.GetAsync(EtcdRange.Prefix("/values/game/"))).Items.Count;
 
-    private async Task<WriteValuesResponse> WriteAsync() => await bench.Server.UnaryAsync(ValueMethods.Write, new()
+    private async Task<WriteValuesResponse> WriteAsync(long sequence = Sequence, long previous = 0) => await bench.Server.UnaryAsync(ValueMethods.Write, new()
     {
         Namespace = "game",
         Shard = "0",
         Generation = 1,
-        Sequence = 1L << 40,
+        Sequence = sequence,
+        Previous = previous,
         Changes = { new KeyedValue { Key = "a", Value = ByteString.CopyFromUtf8("1") } },
     });
 }

@@ -32,7 +32,12 @@ internal sealed class ServerEngine(ServerChannels servers) : IStateEngine
 
     ValueTask<bool> IStateEngine.CommitAsync(ShardClaim claim, StateBatch batch, CancellationToken cancellationToken)
     {
-        var typed = new WriteBatch { Sequence = batch.Sequence, Demand = SpaceDemand.NeedsRoom };
+        var typed = new WriteBatch
+        {
+            Previous = batch.Previous,
+            Sequence = batch.Sequence,
+            Demand = SpaceDemand.NeedsRoom,
+        };
         foreach (var (key, value, expiresMs) in batch.Changes)
             typed.Changes.Add(new(key, value is { } bytes ? EntryCodec.Decode(bytes, expiresMs) : null));
         return CommitAsync(claim, typed, cancellationToken);
@@ -137,6 +142,7 @@ internal sealed class ServerEngine(ServerChannels servers) : IStateEngine
     private static WriteValuesRequest WriteOf(ShardClaim claim, WriteBatch batch)
     {
         var request = WriteOf(claim, batch.Sequence);
+        request.Previous = batch.Previous;
         request.FreesSpace = batch.Demand == SpaceDemand.FreesSpace;
         request.UsesReserve = batch.Demand == SpaceDemand.UsesReserve;
         request.Changes.Capacity = batch.Changes.Count;

@@ -84,11 +84,14 @@ internal static class NamespaceCommand
     private static Command Resume(AdminVerb verb)
     {
         var name = Name();
-        return verb.Global("resume", "End a pause.", [name], async (call, cancel) =>
+        var force = TypedOption.Flag("--force", "Also after an import that has not finished, keeping what it has left.");
+        return verb.Global("resume", "End a pause.", [name, force], async (call, cancel) =>
         {
             var own = call with { Namespace = call.Parsed.GetRequiredValue(name) };
-            var space = await new PauseClient(own, TimeProvider.System).ResumeAsync(null, cancel);
-            call.Say(space, space.Paused is null ? "Resumed." : "It stays paused until an export has ended.");
+            var pauses = new PauseClient(own, TimeProvider.System);
+            var space = await pauses.ResumeAsync(null, call.Parsed.GetValue(force), cancel);
+            var held = "It stays paused until an export or an import has ended, or for a minute if that was killed.";
+            call.Say(space, space.Paused is null ? "Resumed." : held);
         });
     }
 
@@ -100,7 +103,16 @@ internal static class NamespaceCommand
                 call.Show(await call.Client.DeleteAsync<NamespaceView>(Path(call, name), cancel), Details));
     }
 
-    private static Argument<string> Name() => new("NAME") { Description = "The namespace." };
+    private static Argument<string> Name()
+    {
+        var name = new Argument<string>("NAME") { Description = "The namespace." };
+        name.Validators.Add(result =>
+        {
+            if (result.Tokens is [{ Value: "" }])
+                result.AddError("NAME is empty: name a namespace.");
+        });
+        return name;
+    }
 
     private static string Path(AdminCall call, Argument<string> name) =>
         $"namespaces/{Uri.EscapeDataString(call.Parsed.GetRequiredValue(name))}";

@@ -14,9 +14,14 @@ internal sealed class PauseClient(AdminCall call, TimeProvider time)
     public Task<PauseView> PauseAsync(PauseRequest request, CancellationToken cancel) =>
         call.Client.PostAsync<PauseView>(call.Path("pause"), request, cancel);
 
-    /// <summary>Ends one pause, or for null the one without an end.</summary>
-    public Task<NamespaceView> ResumeAsync(long? id, CancellationToken cancel) =>
-        call.Client.DeleteAsync<NamespaceView>($"{call.Path("pause")}{(id is null ? "" : $"?id={id}")}", cancel);
+    /// <summary>Keeps a pause until it is ended by its ID. A server of version 0.4.0 only renews it.</summary>
+    public Task<PauseView> HoldForImportAsync(PauseRequest renewal, string file, CancellationToken cancel) =>
+        call.Client.PostAsync<PauseView>(call.WithQuery("pause", ("import", file)), renewal, cancel);
+
+    /// <summary>Ends one pause, or for null the one without an end. With force, those of imports end too.</summary>
+    public Task<NamespaceView> ResumeAsync(long? id, bool isForced, CancellationToken cancel) =>
+        call.Client.DeleteAsync<NamespaceView>(
+            call.WithQuery("pause", ("id", id is null ? null : $"{id}"), ("force", isForced ? "true" : null)), cancel);
 
     /// <summary>Waits until every instance has applied a pause.</summary>
     public async Task<PauseView> ConfirmAsync(PauseView pause, CancellationToken cancel)

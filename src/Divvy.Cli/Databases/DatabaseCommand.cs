@@ -100,6 +100,7 @@ internal sealed class DatabaseCommand(CommandConsole console)
                 if (!call.Parsed.GetValue(isEmpty))
                     await ReadUsedAsync(admin.Leases, name, cancel);
                 var paused = pauses ? await CountWorkAsync(admin, name, cancel) : null;
+                var endsPause = !pauses && (await admin.Leases.ReadAsync(name, cancel)).IsPaused;
                 if (version == 2)
                     await admin.Leases.AcceptAsync(name, cancel);
                 else
@@ -109,6 +110,8 @@ internal sealed class DatabaseCommand(CommandConsole console)
                     $"Accepted. The instances of {name} that reach this database load their shards again, and all"
                         + " others stop serving.");
                 call.Note(paused?.ToLines() ?? []);
+                if (endsPause)
+                    call.Note("This cancels the pause of the previous acceptance. To keep it, repeat this with --pause.");
             });
     }
 

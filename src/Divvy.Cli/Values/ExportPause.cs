@@ -4,7 +4,7 @@ using Divvy.Commands.Output;
 namespace Divvy.Cli.Values;
 
 /// <summary>Keeps the writes of a namespace paused during an export or an import. The pause expires if this process
-/// dies.</summary>
+/// dies, unless an import has begun to change values.</summary>
 internal sealed class ExportPause(PauseClient pauses, long id, TimeProvider time) : IAsyncDisposable
 {
     private const int LastsMs = 60_000;
@@ -12,6 +12,9 @@ internal sealed class ExportPause(PauseClient pauses, long id, TimeProvider time
     private static readonly TimeSpan renewEvery = TimeSpan.FromSeconds(10);
 
     private long renewedAt = time.GetTimestamp();
+
+    /// <summary>An import has changed values, and has not finished.</summary>
+    public bool IsHeld { get; private set; }
 
     /// <summary>Returns when no instance writes any more.</summary>
     public static async Task<ExportPause> BeginAsync(AdminCall call, TimeProvider time, CancellationToken cancel)
@@ -41,11 +44,29 @@ internal sealed class ExportPause(PauseClient pauses, long id, TimeProvider time
         renewedAt = time.GetTimestamp();
     }
 
+    /// <summary>From now on, only <see cref="FinishImportAsync"/> or an operator ends the pause.</summary>
+    public async Task HoldForImportAsync(string file, CancellationToken cancel)
+    {
+        if (IsHeld)
+            return;
+        IsHeld = true;
+        await pauses.HoldForImportAsync(new(Writes: true, LastsMs, id), file, cancel);
+    }
+
+    /// <param name="replacesAll">Nothing is left of other unfinished imports, so their pauses end too.</param>
+    /// <param name="cancel">Ends the wait.</param>
+    public async Task FinishImportAsync(bool replacesAll, CancellationToken cancel)
+    {
+        await pauses.ResumeAsync(id, replacesAll, cancel);
+        IsHeld = false;
+    }
+
     public async ValueTask DisposeAsync()
     {
         try
         {
-            await pauses.ResumeAsync(id, CancellationToken.None);
+            if (!IsHeld)
+                await pauses.ResumeAsync(id, isForced: false, CancellationToken.None);
         }
         catch (CommandException)
         {

@@ -5,13 +5,17 @@ using Divvy.Coordination.Admin;
 namespace Divvy.Cli.Values;
 
 /// <summary>Runs the steps of an import. Once one has paused the application's writes, they stay paused until the end,
-/// because a turn or a sweep would mix what is stored with what is imported.</summary>
-internal sealed class ImportWrites(AdminCall call, TransferRun run) : IAsyncDisposable
+/// because a turn or a sweep would mix what is stored with what is imported. After the first change, that
+/// pause outlives a failure of the import.</summary>
+internal sealed class ImportWrites(AdminCall call, TransferRun run, string fileName) : IAsyncDisposable
 {
     private const int MaxDeletionsInFlight = 16;
 
     private readonly ValueClient client = new(call);
     private ExportPause? pause;
+
+    /// <summary>The namespace stays paused if the import ends now.</summary>
+    public bool IsUnfinished => pause?.IsHeld == true;
 
     public async Task PauseAsync(CancellationToken cancel) =>
         pause ??= await ExportPause.BeginAsync(call, TimeProvider.System, cancel);
@@ -52,13 +56,24 @@ internal sealed class ImportWrites(AdminCall call, TransferRun run) : IAsyncDisp
     public async Task DeleteAsync(IEnumerable<(string Key, string Name)> values, CancellationToken cancel)
     {
         foreach (var some in values.Chunk(MaxDeletionsInFlight))
-            await RetryAsync(() => Task.WhenAll(some.Select(one => DeleteAsync(one.Key, one.Name, cancel))), cancel);
+            await ChangeAsync(() => Task.WhenAll(some.Select(one => DeleteAsync(one.Key, one.Name, cancel))), cancel);
     }
 
     public Task StoreAsync(List<ValueView> values, long? line, CancellationToken cancel) =>
-        RetryAsync(() => client.ImportAsync(new(values), line, cancel), cancel);
+        ChangeAsync(() => client.ImportAsync(new(values), line, cancel), cancel);
+
+    /// <inheritdoc cref="ExportPause.FinishImportAsync"/>
+    public Task FinishAsync(bool replacesAll, CancellationToken cancel) =>
+        pause?.FinishImportAsync(replacesAll, cancel) ?? Task.CompletedTask;
 
     public ValueTask DisposeAsync() => pause?.DisposeAsync() ?? default;
+
+    private async Task ChangeAsync<T>(Func<Task<T>> step, CancellationToken cancel)
+    {
+        if (pause is not null)
+            await pause.HoldForImportAsync(fileName, cancel);
+        await RetryAsync(step, cancel);
+    }
 
     private Task KeepPauseAsync(CancellationToken cancel) => pause?.RenewIfDueAsync(cancel) ?? Task.CompletedTask;
 

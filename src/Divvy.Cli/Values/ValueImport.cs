@@ -20,7 +20,6 @@ internal sealed class ValueImport(AdminCall call, TransferRun run)
     public static async Task RunAsync(
         AdminCall call, string path, TimeSpan timeout, ImportOptions options, CancellationToken cancel)
     {
-        // If a replacement fails, nothing may run on the half that is left.
         var pauses = options.Pauses || options.Scope is ImportScope.Replace;
         await using var input = ValueFiles.OpenRead(path, call.Console);
         await TransferRun.CheckAsync(call, cancel);
@@ -30,22 +29,9 @@ internal sealed class ValueImport(AdminCall call, TransferRun run)
         var pause = pauses ? await ImportPause.BeginAsync(call, cancel) : null;
         var run = new TransferRun(call.Console, "Imported", timeout, TimeProvider.System);
         var import = new ValueImport(call, run);
-        try
-        {
-            using (run)
-            {
-                await import.CheckAsync(file.Samples, cancel);
-                await import.ReplaceAsync(file, options, cancel);
-            }
-        }
-        catch (CommandException failure) when (failure.Code == ExitCode.Usage && run.Count > 0)
-        {
-            // This exit code would promise that nothing was changed.
-            throw new CommandException(
-                ExitCode.Failed, $"{failure.Message}. {TransferRun.Values(run.Count)} had been imported", failure);
-        }
-        if (pause is not null)
-            await pause.AllowWritesAsync(cancel);
+        await import.WriteAsync(file, Path.GetFileName(ValueFiles.NameOf(path)), options, pause, cancel);
+        if (pause?.KeepsWrites == true)
+            call.Note("The writes stay paused. To allow them, resume the namespace.");
         var skipped = import.expired == 0 ? "" : $", and skipped {TransferRun.Values(import.expired)} that had expired";
         var deleted = import.deleted == 0 ? "" : $" Deleted {TransferRun.Values(import.deleted)} that the file lacks.";
         var paused = work?.ToView();
@@ -67,9 +53,47 @@ internal sealed class ValueImport(AdminCall call, TransferRun run)
                 + " with --replace or --keep-others."
             : "";
 
-    private async Task ReplaceAsync(ImportFile file, ImportOptions options, CancellationToken cancel)
+    private async Task WriteAsync(
+        ImportFile file, string name, ImportOptions options, ImportPause? pause, CancellationToken cancel)
     {
-        await using var writes = new ImportWrites(call, run);
+        await using var writes = new ImportWrites(call, run, name);
+        try
+        {
+            using (run)
+            {
+                if (pause is not null)
+                    await writes.PauseAsync(cancel);
+                await CheckAsync(file.Samples, cancel);
+                await ReplaceAsync(file, options, writes, cancel);
+                await writes.FinishAsync(options.Scope is ImportScope.Replace, cancel);
+            }
+        }
+        catch (Exception failure) when (failure is CommandException or OperationCanceledException)
+        {
+            if (!writes.IsUnfinished && run.Count == 0)
+            {
+                await (pause?.UndoAsync() ?? Task.CompletedTask);
+                throw;
+            }
+
+            var paused = writes.IsUnfinished ? $" {call.Namespace} stays paused until then." : "";
+            await call.Console.Error.WriteLineAsync(
+                $"The import has not finished, and only some values are stored. Run it again.{paused}",
+                CancellationToken.None);
+            // This exit code would promise that nothing was changed.
+            if (failure is CommandException { Code: ExitCode.Usage })
+            {
+                throw new CommandException(
+                    ExitCode.Failed, $"{failure.Message}. {TransferRun.Values(run.Count)} had been imported", failure);
+            }
+
+            throw;
+        }
+    }
+
+    private async Task ReplaceAsync(
+        ImportFile file, ImportOptions options, ImportWrites writes, CancellationToken cancel)
+    {
         var entities = new EntityReplacement(writes, file, options.Scope);
         await entities.CheckAsync(cancel);
         await new ShapeTransfer(call, run).PrepareAsync(file.Shapes, options.IsAsStored, cancel);

@@ -54,6 +54,13 @@ internal sealed record AdminServices
 
     public OwnerClient Owners { get; init; } = new();
 
+    /// <summary>A node's clause about a second cluster among its peers; null: there is none.</summary>
+    public string? Conflict { get; set; }
+
+    /// <summary>Given a namespace, and whether it was just told to grow, waits until its configuration survives a
+    /// crash. Null: it does once the store has it.</summary>
+    public Func<string, bool, CancellationToken, Task>? WaitUntilSaved { get; set; }
+
     /// <exception cref="AdminException">404, naming those that exist.</exception>
     public NamespaceSnapshot Find(string name)
     {

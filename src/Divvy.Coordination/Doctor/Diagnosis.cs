@@ -74,6 +74,13 @@ internal static class Diagnosis
                 "It lacks changes that this server has seen, so it was restored or replaced.",
                 "Run 'divvy store raise-generations', or see docs/operate/backup.md#generations-after-a-restore.");
         }
+        if (facts.Store.Conflict is { } conflict)
+        {
+            yield return Problem(
+                "store",
+                $"This node is not ready, because {conflict}.",
+                "Keep one cluster, and empty the nodes of the other: docs/operate/nodes.md#two-clusters.");
+        }
         foreach (var member in facts.Store.Absent.Order(Ordinal))
         {
             yield return Problem(

@@ -18,7 +18,11 @@ internal static class StateChecks
         var where = WhereOf(facts);
         foreach (var problem in EntityCheck.Find(facts.Namespace, facts.Entities, facts.Now))
             yield return CheckResult.OfClause(where, $"{problem.Text} ({problem.Advice})");
-        if (facts.Entities.Paused is { } paused)
+        if (facts.Import is { } import)
+        {
+            yield return CheckResult.OfClause(where, $"{import.Problem} ({import.Remedy})");
+        }
+        else if (facts.Entities.Paused is { } paused)
         {
             yield return new(
                 CheckResult.Problem, where, $"Its {paused} are paused.", $"Run 'divvy ns resume {facts.Namespace}'.");

@@ -1,4 +1,5 @@
 using Divvy.Coordination.Monitoring;
+using Divvy.Coordination.Safety;
 
 namespace Divvy.Coordination.Doctor;
 
@@ -6,4 +7,6 @@ namespace Divvy.Coordination.Doctor;
 internal sealed record StateFacts(string Namespace, EntitiesView Entities, StorageView Storage, DateTimeOffset Now)
 {
     public IReadOnlyList<(string Instance, string Setting)> EmptySettings { get; init; } = [];
+
+    public UnfinishedImport? Import { get; init; }
 }

@@ -50,6 +50,8 @@ internal static class DeployCheck
             yield return new(No, $"the store does not respond ({failure})");
         if (store.WentBack)
             yield return new(No, StoreMirror.WentBackCause);
+        if (store.Conflict is { } conflict)
+            yield return new(No, $"this node is not ready, because {conflict}");
         foreach (var alarm in store.Alarms)
             yield return new(No, $"the store has an alarm ({alarm})");
         foreach (var warning in store.Warnings)
@@ -142,12 +144,17 @@ internal static class DeployCheck
         }
         foreach (var warning in space.Databases.Select(one => one.Status.Warning).OfType<string>().Distinct())
             yield return new(Warning, $"the database of {name} needs attention ({warning.TrimEnd('.')})", name);
+        if (UnfinishedImport.Find(name, space.Pauses) is { } import)
+        {
+            yield return new(No, $"{import.Problem} ({import.Remedy})", name);
+            yield break;
+        }
         if (space.Pauses.Count == 0)
             yield break;
         var what = space.Pauses.Any(hold => hold.Writes) ? "writes, timers and messages" : "timers and messages";
         var remedy = space.Pauses.Any(hold => hold.UntilMs is null)
             ? $"resume them with 'divvy ns resume {name}'"
-            : "an export is running";
+            : "an export or an import is running";
         yield return new(Warning, $"the {what} of {name} are paused ({remedy})", name);
     }
 

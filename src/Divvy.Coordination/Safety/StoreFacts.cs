@@ -12,6 +12,9 @@ internal sealed record StoreFacts
     /// <summary>It lacks changes that the server has seen.</summary>
     public bool WentBack { get; init; }
 
+    /// <inheritdoc cref="Admin.AdminServices.Conflict"/>
+    public string? Conflict { get; init; }
+
     public IReadOnlyList<MemberInfo> Members { get; init; } = [];
 
     /// <summary>Voting members or endpoints that are not reached.</summary>

@@ -10,12 +10,16 @@ namespace Divvy.Node.Clustering;
 /// returns with an empty disk, the pledge ends once every node answers and none has a cluster.</para>
 /// <para>A restored node learns its cluster's ID only when it has opened its store. It never seeks and never votes, so
 /// nobody proceeds while it responds. While it is silent, empty nodes cannot tell a restore from a first start, and
-/// only a quorum that needs its vote holds them back.</para>
+/// after <see cref="Patience"/> only a quorum that needs its vote holds them back.</para>
 /// </remarks>
 internal static class Bootstrap
 {
-    /// <summary>How long a node leaves for silent siblings to start, and for a running cluster to greet it.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    /// <summary>How long a node waits for listed peers that are silent. One that was started at the same time, and may
+    /// have a restored cluster, responds sooner even on a busy machine.</summary>
+    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+
+    /// <summary>How long a node that lists only itself leaves for a running cluster to greet it.</summary>
+    private static readonly TimeSpan patienceAlone = TimeSpan.FromSeconds(2);
 
     /// <summary>The node's next record, and what it waits for, for people. For a node that knows of no
     /// cluster.</summary>
@@ -44,7 +48,7 @@ internal static class Bootstrap
             return Follow(self, oldest);
         if (all.Cards.Count < all.Quorum)
             return (own, $"{all.Cards.Count} of the {all.Quorum} nodes needed to bootstrap a cluster respond");
-        return waited >= Patience || all is { IsComplete: true, Cards.Count: > 1 }
+        return waited >= Patience || (all.IsComplete && (all.Cards.Count > 1 || waited >= patienceAlone))
             ? (own with { Pledge = self.Candidacy }, "it is the oldest free node and becomes a candidate")
             : (own, "it waits for other nodes to respond");
     }

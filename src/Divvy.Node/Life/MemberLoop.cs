@@ -94,6 +94,8 @@ internal sealed class MemberLoop(
 
         if (rejected.IsClone)
             throw Clone(rejected.Message);
+        if (rejected.Remedy is { } remedy)
+            throw new ShardServerException(ServerProblem.Disk, $"{rejected.Message}. {remedy}", rejected);
         world.Logger.Diverged(config.Name, rejected.Message);
     }
 
@@ -135,7 +137,7 @@ internal sealed class MemberLoop(
             : null;
         if (found is not null && conflict is null)
             world.Logger.TwoClusters(config.Name, found);
-        conflict = found;
+        server.Coordination.AdminServices.Conflict = conflict = found;
     }
 
     private void RejectClone(List<NodeAnswer> answers)

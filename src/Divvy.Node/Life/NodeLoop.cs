@@ -265,6 +265,12 @@ internal sealed class NodeLoop
             await Task.Delay(lookEvery, world.Time, cancellationToken);
         while (cluster is not null && !await TryInheritAsync(opened, cluster, cancellationToken))
             await Task.Delay(lookEvery, world.Time, cancellationToken);
+        if (config.Database is { } database)
+        {
+            var saved = new SavedSettings(database, config.Service, opened.Coordination.Mirror, world.Time);
+            opened.Coordination.AdminServices.WaitUntilSaved = saved.WaitAsync;
+        }
+
         await opened.Coordination.StartAsync(cancellationToken);
         foreach (var (name, wanted) in config.Namespaces)
             await NodeServices.EnsureAsync(opened.Coordination, name, wanted, world.Logger, cancellationToken);

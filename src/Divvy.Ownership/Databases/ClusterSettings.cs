@@ -18,6 +18,20 @@ internal static class ClusterSettings
         return JsonSerializer.SerializeToUtf8Bytes(configs, StoreJson.Default.DictionaryStringNamespaceConfig);
     }
 
+    /// <summary>Whether captured settings have a namespace as it is now, or lack one that is gone or being deleted.
+    /// </summary>
+    public static bool Has(byte[] settings, string name, NamespaceSnapshot? space)
+    {
+        var saved = Read(settings).FirstOrDefault(one => one.Key == name).Value;
+        if (space is null or { Config.Deleting: true })
+            return saved is null;
+        return saved is not null && StoreCodec.Encode(saved).AsSpan().SequenceEqual(StoreCodec.Encode(ToLeave(space)));
+    }
+
+    /// <summary>Whether the namespace is to grow, and has not begun to.</summary>
+    public static bool IsGrowthPending(NamespaceSnapshot space) =>
+        space.Config!.GrowsTo > space.Config.Shards && space.Shards.Count <= space.Config.Shards;
+
     /// <summary>Creates the namespaces in a new store, and then gives the cluster its ID. Every node can call this
     /// before it serves: it changes nothing in a cluster that has an ID.</summary>
     /// <param name="store">The store.</param>
@@ -60,8 +74,8 @@ internal static class ClusterSettings
     private static NamespaceConfig ToLeave(NamespaceSnapshot space)
     {
         var config = space.Config!;
-        var isPending = config.GrowsTo > config.Shards && space.Shards.Count <= config.Shards;
-        return config with { LaidOut = false, Approved = null, GrowsTo = isPending ? config.Shards : config.GrowsTo };
+        var growsTo = IsGrowthPending(space) ? config.Shards : config.GrowsTo;
+        return config with { LaidOut = false, Approved = null, GrowsTo = growsTo };
     }
 
     /// <summary>Settings that were damaged by hand must not keep every cluster from starting.</summary>

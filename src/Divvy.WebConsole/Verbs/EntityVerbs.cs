@@ -51,7 +51,7 @@ internal static class EntityVerbs
     public static readonly Verb Resume = new(
         "Resume entities", AdminRules.Resume,
         _ => new("The timers, messages and effects that have waited run now. An export ends its own pause."),
-        (admin, order, cancel) => new PauseAdmin(admin).ResumeAsync(order.Namespace!, null, cancel));
+        (admin, order, cancel) => new PauseAdmin(admin).ResumeAsync(order.Namespace!, null, false, cancel));
 
     public static readonly Verb Rebuild = new(
         "Rebuild", AdminRules.DeleteValue,

@@ -21,7 +21,7 @@ public sealed class NodeRestoreTests
             first.ForEach(node => nodes.StartNode(node, ExpectsAll));
             if (isLate)
             {
-                // A node logs this after 5 s, when a majority would have bootstrapped.
+                // A node logs this after 5 s.
                 await Task.WhenAll(first.Select(node => nodes.WaitForLineAsync(node, "looks for its cluster")));
                 nodes.StartNode(restored, ExpectsAll);
             }
@@ -50,6 +50,8 @@ public sealed class NodeRestoreTests
         await Task.WhenAll(MemberProcesses.All.Select(node => nodes.WaitForLineAsync(node, "its peers have formed two clusters")));
         await nodes.WaitForReadinessAsync(false, MemberProcesses.All);
         said.ShouldContain(await nodes.ClusterOfAsync(2));
+        foreach (var command in (string[])["safe", "doctor"])
+            (await nodes.RunAsync($"if divvy {command} --server {nodes.Admin(0)}; then exit 1; fi")).ShouldContain("two clusters");
         await nodes.KillAsync(0, 1);
         await nodes.RunAsync("rm -r game-0 game-1");
         nodes.StartNode(0);

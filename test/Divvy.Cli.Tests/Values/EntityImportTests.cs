@@ -1,6 +1,8 @@
 using Divvy.Commands.Output;
 using Divvy.Entities;
+using Divvy.Rpc.Sharding;
 using Divvy.TestKit;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Divvy.Cli.Tests.Values;
@@ -67,7 +69,7 @@ public sealed class EntityImportTests : IAsyncLifetime
 
         (await ImportAsync("--pause", ExitCode.Usage)).ShouldContain("takes 1 of the stored entities back, and lacks 1 other");
         (await Saver("ann").ShowAsync()).ShouldBe(70);
-        await cluster.RunAsync("ns resume default");
+        (await cluster.RunAsync("ns list")).ShouldNotContain("paused");
         await ImportAsync("--replace");
 
         (await cluster.RunAsync("ns list")).ShouldContain("paused");
@@ -118,9 +120,60 @@ public sealed class EntityImportTests : IAsyncLifetime
         events.ShouldHaveSingleItem().ShouldNotContain("/event/00000000");
     }
 
+    [Theory, InlineData(""), InlineData("--replace")]
+    public async Task Import_ThatFailsHalfway_KeepsTheWritesPaused_AndIsReported_UntilItIsRepeated(string flags)
+    {
+        await FailHalfwayAsync(flags);
+
+        foreach (var command in (string[])["safe", "doctor", "ns resume default"])
+        {
+            var console = new CapturedConsole().With("DIVVY_SERVER", $"{cluster.Address}").With("DIVVY_TOKEN", "admin");
+            (await console.RunAsync(command.Split(' '))).ShouldNotBe(ExitCode.Ok, command);
+            (console.Output + console.Error).ShouldContain("import of export.jsonl into default has not finished");
+        }
+
+        (await cluster.RunAsync("ns list -o json")).ShouldContain("writes");
+        await ImportAsync(flags);
+        (await cluster.RunAsync("ns resume default")).ShouldBe("Resumed.");
+        await Saver("ann").AddAsync(1);
+        (await Saver("ann").ShowAsync(), await Saver("bob").ShowAsync()).ShouldBe((101, 100));
+    }
+
+    [Fact]
+    public async Task Import_ThatFailsHalfway_CanBeKeptByForce()
+    {
+        await FailHalfwayAsync("");
+
+        (await cluster.RunAsync("ns resume default --force")).ShouldBe("Resumed.");
+    }
+
     [Fact]
     public async Task Import_WithBothFlags_IsRejected() =>
         (await ImportAsync("--replace --keep-others", ExitCode.Usage)).ShouldContain("excludes");
+
+    /// <summary>The owner deletes what the file lacks, but rejects its values.</summary>
+    private async Task FailHalfwayAsync(string flags)
+    {
+        await ExportAsync();
+        await Saver("ann").GiveAsync("bob", 30);
+        await HasAsync("bob", 130);
+        cluster.Intercept = async (http, next) =>
+        {
+            var body = http.Request.BodyReader;
+            http.Features.Get<IHttpMaxRequestBodySizeFeature>()!.MaxRequestBodySize = null;
+            var read = await body.ReadAtLeastAsync((int)http.Request.ContentLength!.Value);
+            var isWrite = OperatorRequest.Parser.ParseFrom(read.Buffer).Write is not null;
+            body.AdvanceTo(read.Buffer.Start);
+            if (isWrite)
+                http.Response.StatusCode = 500;
+            else
+                await next(http);
+        };
+
+        (await ImportAsync($"{flags} --timeout=1s", ExitCode.Unreachable)).ShouldContain("default stays paused");
+
+        cluster.Intercept = (http, next) => next(http);
+    }
 
     private EntityRef<Saver> Saver(string key) => entities.Get<Saver>(key);
 

@@ -73,8 +73,8 @@ public sealed class BootstrapTests
     }
 
     [Theory]
-    [InlineData(3, 0, 3, 0, true), InlineData(3, 0, 2, 1, false), InlineData(3, 0, 2, 2, true)]
-    [InlineData(4, 0, 2, 9, false), InlineData(3, 3, 2, 9, false), InlineData(1, 3, 1, 9, false)]
+    [InlineData(3, 0, 3, 0, true), InlineData(3, 0, 2, 9, false), InlineData(3, 0, 2, 10, true)]
+    [InlineData(4, 0, 2, 99, false), InlineData(3, 3, 2, 99, false), InlineData(1, 3, 1, 99, false)]
     [InlineData(1, 0, 1, 1, false), InlineData(1, 0, 1, 2, true)]
     public void Decide_TheOldest_StandsWithAQuorumAfterItsPatience(int listed, int expect, int answer, int seconds, bool stands)
     {

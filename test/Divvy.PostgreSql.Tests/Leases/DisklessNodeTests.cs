@@ -31,9 +31,7 @@ public sealed class DisklessNodeTests(Postgres postgres) : IClassFixture<Postgre
         first.Select(node => NodeOf(node).ClusterId).Distinct().ShouldHaveSingleItem();
         (await first[1].AddAsync()).ShouldBe(1);
         (await http.PatchAsJsonAsync(space, new { maxMovesInFlight = 37 })).EnsureSuccessStatusCode();
-        await Eventually.Until(
-            async () => (await postgres.AskAsync($"SELECT convert_from(settings, 'UTF8') FROM {schema}.clusters")).Contains(":37"),
-            "the saved settings");
+        (await ReadSettingsAsync()).ShouldContain(":37");
 
         await Task.WhenAll(first.Select(node => node.StopAsync()));
         var second = await StartAsync($"Node:Admin={admin}");
@@ -41,6 +39,24 @@ public sealed class DisklessNodeTests(Postgres postgres) : IClassFixture<Postgre
         (await second.AddAsync()).ShouldBe(2);
         ((int)JsonNode.Parse(await http.GetStringAsync(space))!["maxMovesInFlight"]!).ShouldBe(37);
         Directory.Exists("divvy-data").ShouldBeFalse();
+    }
+
+    [InstalledFact("initdb")]
+    public async Task Resume_AfterAnAcceptanceWithAPause_IsInTheDatabaseWhenItIsAcknowledged()
+    {
+        var admin = FreePort.Probe();
+        var space = $"http://127.0.0.1:{admin}/api/v1/namespaces/game";
+        using var http = new HttpClient();
+        await (await StartAsync($"Node:Admin={admin}")).AddAsync();
+        await postgres.AskAsync($"UPDATE {schema}.clusters SET awaits_epoch = true, is_paused = true");
+        await Eventually.Until(async () => (await ReadSettingsAsync()).Contains("pauses"), "the saved pause");
+
+        (await http.DeleteAsync($"{space}/pause")).EnsureSuccessStatusCode();
+
+        (await postgres.AskAsync($"SELECT is_paused FROM {schema}.clusters")).Trim().ShouldBe("f");
+        (await ReadSettingsAsync()).ShouldNotContain("pauses");
+        (await http.PatchAsJsonAsync(space, new { shards = 12 })).EnsureSuccessStatusCode();
+        (await ReadSettingsAsync()).ShouldContain(":12");
     }
 
     [InstalledFact("initdb")]
@@ -141,6 +157,8 @@ public sealed class DisklessNodeTests(Postgres postgres) : IClassFixture<Postgre
     private static ShardNode NodeOf(WebApplication node) => node.Services.GetRequiredService<ShardNode>();
 
     private string ConnectionWith(string password) => $"{Postgres.ConnectionTo($"127.0.0.1:{postgres.Port}", schema)};Password={password}";
+
+    private Task<string> ReadSettingsAsync() => postgres.AskAsync($"SELECT convert_from(settings, 'UTF8') FROM {schema}.clusters");
 
     private async Task RotateAsync()
     {

@@ -32,6 +32,7 @@ internal sealed class NamespaceAdmin(AdminServices services)
         if (!result.Succeeded)
             throw AdminException.Conflict(Exists(request.Name!));
         await services.SeeAsync(result.Revision, cancellationToken).ConfigureAwait(false);
+        await WaitUntilSavedAsync(request.Name!, grows: false, cancellationToken).ConfigureAwait(false);
         return Get(request.Name!);
     }
 
@@ -76,17 +77,26 @@ internal sealed class NamespaceAdmin(AdminServices services)
                 .Else(EtcdOp.Get(key));
             var result = await services.Store.TxnAsync(txn, cancellationToken).ConfigureAwait(false);
             if (result.Succeeded && changed == space.Config)
+            {
+                await WaitUntilSavedAsync(name, grows: false, cancellationToken).ConfigureAwait(false);
                 return View(space);
+            }
             if (result.Succeeded)
             {
                 await services.SeeAsync(result.Revision, cancellationToken).ConfigureAwait(false);
-                return View(services.Mirror.Current.Find(name) ?? space with { Config = changed });
+                var view = View(services.Mirror.Current.Find(name) ?? space with { Config = changed });
+                var grows = changed.GrowsTo != space.Config!.GrowsTo;
+                await WaitUntilSavedAsync(name, grows, cancellationToken).ConfigureAwait(false);
+                return view;
             }
             if (result.Range(0).First is { } newer)
                 await services.SeeAsync(newer.ModRevision, cancellationToken).ConfigureAwait(false);
         }
         throw AdminException.Conflict($"the configuration of {name} keeps changing: try again");
     }
+
+    private Task WaitUntilSavedAsync(string name, bool grows, CancellationToken cancellationToken) =>
+        services.WaitUntilSaved?.Invoke(name, grows, cancellationToken) ?? Task.CompletedTask;
 
     private NamespaceView View(NamespaceSnapshot space) => Views.Of(space, services.Options) with
     {

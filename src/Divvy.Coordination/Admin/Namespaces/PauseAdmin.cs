@@ -1,3 +1,5 @@
+using Divvy.Access.Text;
+using Divvy.Coordination.Safety;
 using Divvy.Ownership.Layout;
 
 namespace Divvy.Coordination.Admin;
@@ -10,6 +12,7 @@ internal sealed class PauseAdmin(AdminServices services)
 {
     private const int MaxHolds = 16;
     private const int MaxMs = 3_600_000;
+    private const int MaxFileName = 255;
 
     private readonly NamespaceAdmin namespaces = new(services);
 
@@ -25,8 +28,8 @@ internal sealed class PauseAdmin(AdminServices services)
             var named = request.Id is { } id ? Find(name, holds, id) : null;
             var replaced = untilMs is null ? holds.Find(other => other.UntilMs is null) : null;
             var keepsWrites = named is null && replaced is { Writes: true };
-            hold = named is not null && named != replaced
-                ? named with { UntilMs = untilMs }
+            hold = named is { Import: not null } ? named
+                : named is not null && named != replaced ? named with { UntilMs = untilMs }
                 : new(services.Mirror.Current.Revision.Value, request.Writes || keepsWrites, untilMs);
             holds.RemoveAll(other => other.Id == hold.Id || (other.UntilMs is null && untilMs is null));
             if (holds.Count >= MaxHolds)
@@ -34,6 +37,23 @@ internal sealed class PauseAdmin(AdminServices services)
             holds.Add(hold);
         }, cancellationToken).ConfigureAwait(false);
         return Get(name, hold.Id);
+    }
+
+    /// <summary>Keeps a pause until it is ended by its ID, because an import is about to change values. It takes the
+    /// place of the pause of an earlier attempt with that file.</summary>
+    /// <exception cref="AdminException">400: the file's name is too long. 409: the pause has ended.</exception>
+    public async Task<PauseView> HoldForImportAsync(
+        string name, long id, string file, CancellationToken cancellationToken)
+    {
+        if (file.Length > MaxFileName)
+            throw AdminException.BadRequest($"import has {file.Length} characters; the most is {MaxFileName}");
+        await UpdateAsync(name, holds =>
+        {
+            var kept = Find(name, holds, id) with { UntilMs = long.MaxValue, Import = SafeText.Visible(file) };
+            holds.RemoveAll(other => other.Id == id || other.Import == kept.Import);
+            holds.Add(kept);
+        }, cancellationToken).ConfigureAwait(false);
+        return Get(name, id);
     }
 
     /// <exception cref="AdminException">409: the pause has ended.</exception>
@@ -46,8 +66,19 @@ internal sealed class PauseAdmin(AdminServices services)
     }
 
     /// <summary>Ends one pause, or for null the one without an end.</summary>
-    public Task<NamespaceView> ResumeAsync(string name, long? id, CancellationToken cancellationToken) => UpdateAsync(
-        name, holds => holds.RemoveAll(hold => id is null ? hold.UntilMs is null : hold.Id == id), cancellationToken);
+    /// <param name="name">The namespace.</param>
+    /// <param name="id">The pause.</param>
+    /// <param name="isForced">The pauses of unfinished imports end too.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="AdminException">409: there is no ID, and an import is unfinished.</exception>
+    public Task<NamespaceView> ResumeAsync(
+        string name, long? id, bool isForced, CancellationToken cancellationToken) => UpdateAsync(name, holds =>
+    {
+        if (id is null && !isForced && UnfinishedImport.Find(name, holds) is var (problem, remedy))
+            throw AdminException.Conflict($"{problem}: {remedy}");
+        holds.RemoveAll(hold => id is null ? hold.UntilMs is null : hold.Id == id);
+        holds.RemoveAll(hold => isForced && hold.Import is not null);
+    }, cancellationToken);
 
     private static PauseHold Find(string name, List<PauseHold> holds, long id) =>
         holds.Find(hold => hold.Id == id) ?? throw AdminException.Conflict($"the pause {id} of {name} has ended");

@@ -13,10 +13,13 @@ internal sealed class PauseEndpoints(PauseAdmin pauses)
 
     public void Map(RouteGroupBuilder group)
     {
-        group.MapPost("", async (string ns, HttpContext context) =>
+        group.MapPost("", async (string ns, string? import, HttpContext context) =>
             {
                 var request = await ReadAsync(context, ValueJson.Default.PauseRequest).ConfigureAwait(false);
-                var view = await pauses.PauseAsync(ns, request, context.RequestAborted).ConfigureAwait(false);
+                var pausing = import is not null && request.Id is { } id
+                    ? pauses.HoldForImportAsync(ns, id, import, context.RequestAborted)
+                    : pauses.PauseAsync(ns, request, context.RequestAborted);
+                var view = await pausing.ConfigureAwait(false);
                 return Results.Json(view, ValueJson.Default.PauseView);
             })
             .Accepts<PauseRequest>("application/json")
@@ -25,8 +28,8 @@ internal sealed class PauseEndpoints(PauseAdmin pauses)
                 pauses.Get(ns, Number(id, "id") ?? throw AdminException.BadRequest("the query needs id=")),
                 ValueJson.Default.PauseView))
             .Describe<PauseView>(AccessRule.View, Tag, "Gets the instances that have not applied a pause yet.");
-        group.MapDelete("", async (string ns, string? id, CancellationToken cancel) => Results.Json(
-                await pauses.ResumeAsync(ns, Number(id, "id"), cancel).ConfigureAwait(false),
+        group.MapDelete("", async (string ns, string? id, string? force, CancellationToken cancel) => Results.Json(
+                await pauses.ResumeAsync(ns, Number(id, "id"), force is "true", cancel).ConfigureAwait(false),
                 AdminJson.Default.NamespaceView))
             .Describe<NamespaceView>(AdminRules.Resume, Tag, "Ends the pause id=, or the one without an end.");
     }

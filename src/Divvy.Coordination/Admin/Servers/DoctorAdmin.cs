@@ -41,6 +41,7 @@ internal sealed class DoctorAdmin(AdminServices services)
                    select new StateFacts(name, reader.ReadEntities(), reader.ReadStorage(), services.Time.GetUtcNow())
                    {
                        EmptySettings = reader.ReadEmptySettings(),
+                       Import = UnfinishedImport.Find(name, services.Mirror.Current.Get(name).Config?.Pauses ?? []),
                    },
             ],
             WhyNamespacesAreMissing = !services.Mirror.IsSynced ? "This server cannot read them from its store."

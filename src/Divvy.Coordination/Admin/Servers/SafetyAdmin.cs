@@ -15,7 +15,7 @@ internal sealed class SafetyAdmin(AdminServices services)
         var snapshot = services.Mirror.Current;
         var candidates = snapshot.Names.SelectMany(name => snapshot.Get(name).Candidates.Values);
         facts = facts with { Servers = [.. candidates.Select(candidate => candidate.Server).Distinct()] };
-        facts = facts with { WentBack = services.Mirror.StoreWentBack };
+        facts = facts with { WentBack = services.Mirror.StoreWentBack, Conflict = services.Conflict };
         return services.Mirror.IsSynced ? facts : facts with { Failure = facts.Failure ?? "it was not read yet" };
     }
 

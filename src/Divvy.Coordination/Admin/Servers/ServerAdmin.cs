@@ -41,6 +41,8 @@ internal sealed class ServerAdmin(AdminServices services)
             missing.Add("the store was not read yet");
         if (services.Mirror.StoreWentBack)
             missing.Add(StoreMirror.WentBackCause);
+        if (services.Conflict is { } conflict)
+            missing.Add(conflict);
         using var limit = new CancellationTokenSource(ProbeTimeout, services.Time);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken);
         try

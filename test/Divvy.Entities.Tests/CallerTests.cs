@@ -153,6 +153,33 @@ public sealed class CallerTests
             .Where(one => one is { Name: "Idempotency-Key", In: Microsoft.OpenApi.ParameterLocation.Header }).Select(one => one.Required);
     }
 
+    [Theory]
+    [InlineData("/declared", true)]
+    [InlineData("/declared/a", true)]
+    [InlineData("/declared/a", false)]
+    public async Task Declaration_ThatIsTheSameForTwoUsers_GivesNeitherTheResponseOfTheOther(string path, bool hostsEntities)
+    {
+        await using var world = await StartAsync(hostsEntities);
+        var first = await PostAsync(world, path, "Login: sub=ann,tid=1");
+
+        foreach (var other in (string[][])[["Login: sub=bob,tid=1"], ["Login: sub=ann,tid=2"], []])
+            (await PostAsync(world, path, other)).ShouldMatch("^422 .*another signed-in user");
+
+        (await PostAsync(world, path, "Login: sub=ann,tid=1,exp=2")).ShouldStartWith(first);
+        world.Log.Text.ShouldContain("the same caller for two signed-in users");
+    }
+
+    [Theory]
+    [InlineData("X-Kong-Request-Id: @", true), InlineData("Fly-Traceparent: @", true), InlineData("Cookie: _dd_s=@", true)]
+    [InlineData("baggage: shop=1, sentry-trace_id=@", true), InlineData("baggage: shop=@,sentry-trace_id=1", false)]
+    public async Task Repeat_ThroughAPlatform_IsRecognized_UnlessItCouldBeOfAnotherTenant(string header, bool isRepeat)
+    {
+        await using var world = await StartAsync();
+        var first = await PostAsync(world, "/pay", header.Replace('@', '1'));
+
+        (await PostAsync(world, "/pay", header.Replace('@', '2'))).ShouldStartWith(isRepeat ? first : "422");
+    }
+
     /// <summary>Makes one header of all claims, and one of all cookies.</summary>
     private static string[] Join(string[] facts) =>
     [
@@ -182,6 +209,9 @@ public sealed class CallerTests
         // A declared scope is stored as version 0.3.0 stores its default one.
         routes.MapPost("/pay", pay).RequireHost("former").WithIdempotencyKey(FormerScope.Of).ExcludeFromDescription();
         routes.MapPost("/store/{key}", (string key, ShardStore store) => store.UpdateAsync<int>(key, count => count + 1)).RequireShard("key").WithIdempotencyKey();
+        routes.MapPost("/declared", pay).WithIdempotencyKey(_ => "all").ExcludeFromDescription();
+        routes.MapPost("/declared/{key}", (string key, ShardStore store) => store.UpdateAsync<int>(key, count => count + 1))
+            .RequireShard("key").WithIdempotencyKey(_ => "all").ExcludeFromDescription();
         routes.MapMethods("/required", ["GET", "POST"], pay).RequireIdempotencyKey();
         routes.MapPost("/bound", ([Microsoft.AspNetCore.Mvc.FromHeader(Name = "Idempotency-Key")] string? key) => key).RequireIdempotencyKey();
         routes.MapControllers().RequireIdempotencyKey();

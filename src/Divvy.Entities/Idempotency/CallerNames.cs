@@ -56,13 +56,14 @@ internal static class CallerNames
         "X-Client-IP", "X-Client-Port", "X-ARR-LOG-ID", "X-Azure-ClientIP", "X-Azure-SocketIP", "X-Azure-Ref",
         "X-Azure-RequestChain", "X-AppGW-Trace-Id", "X-Amz-Cf-Id", "CF-Ray", "CF-Connecting-IP", "CF-IPCountry",
         "Fly-Client-IP", "Fly-Request-Id", "x-envoy-attempt-count", "x-envoy-expected-rq-timeout-ms",
-        "x-envoy-external-address");
+        "x-envoy-external-address", "X-Kong-Request-Id", "Fly-Traceparent", "Fly-Tracestate", "Fly-Region",
+        "CloudFront-Viewer-Address", "x-ms-containerapp-revision-name", "X-Stainless-Retry-Count");
 
     private static readonly string[] transportPrefixes = ["Divvy-", "Sec-", "X-B3-", "x-datadog-"];
 
     private static readonly FrozenSet<string> transportCookies = SetOf(
         "_ga", "_gid", "_gat", "_fbp", "__cf_bm", "ai_session", "AWSALB", "AWSALBCORS", "ARRAffinity",
-        "ARRAffinitySameSite", "XSRF-TOKEN");
+        "ARRAffinitySameSite", "XSRF-TOKEN", "_dd_s");
 
     private static readonly string[] transportCookiePrefixes = ["_ga_", ".AspNetCore.Antiforgery."];
 
@@ -73,6 +74,13 @@ internal static class CallerNames
     /// <summary>Whether a header describes one attempt and its way, and not its sender.</summary>
     public static bool IsOfTransport(string header) =>
         transportHeaders.Contains(header) || HasPrefix(header, transportPrefixes);
+
+    /// <summary>Returns W3C baggage without Sentry's members, which describe a trace. Others can name a tenant.
+    /// </summary>
+    public static string WithoutTraceBaggage(string baggage) => string.Join(
+        ',',
+        baggage.Split(',', StringSplitOptions.TrimEntries)
+            .Where(member => !member.StartsWith("sentry-", StringComparison.Ordinal)));
 
     /// <summary>Whether a cookie is for analytics, a load balancer or antiforgery.</summary>
     public static bool IsTransportCookie(string cookie) =>

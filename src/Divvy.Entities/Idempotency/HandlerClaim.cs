@@ -44,6 +44,8 @@ internal sealed class HandlerClaim(
 
         if (Repeat?.Difference is { } difference)
             RequestTelemetry.LogUnclear(homes.Log, EndpointName, difference);
+        if (ReferenceEquals(Repeat, RepeatResponse.OtherUser))
+            RequestTelemetry.LogOtherUser(homes.Log, EndpointName);
         if (Repeat is not null)
             await GiveUpAsync().ConfigureAwait(false);
     }
@@ -101,6 +103,13 @@ internal sealed class HandlerClaim(
         if (await search.BeginAsync().ConfigureAwait(false) is not { Record: var record } begun)
             return await ClaimWithoutRecordAsync().ConfigureAwait(false);
         var client = search.Client;
+        if (search.CompareUser(record.User) is { } otherUser)
+        {
+            if (record.Attempt == client.Attempt)
+                await TryAsync(() => client.UpdateAsync(new() { Release = true })).ConfigureAwait(false);
+            return otherUser;
+        }
+
         // The fingerprint is compared first, so that another request never gets this one's response.
         if (search.Compare(record.Fingerprint) is { } rejection)
             return rejection;
@@ -134,8 +143,9 @@ internal sealed class HandlerClaim(
             return RepeatResponse.InProgress;
         if (receipt is null)
             return null;
-        var found = await receipt.FindAsync(search.Name, search.Fingerprint, home).ConfigureAwait(false);
-        return found is null ? null : search.Compare(found.RequestHash) ?? RepeatResponse.Replay(found);
+        if (await receipt.FindAsync(search, home).ConfigureAwait(false) is not { } found)
+            return null;
+        return search.CompareUser(found.User) ?? search.Compare(found.RequestHash) ?? RepeatResponse.Replay(found);
     }
 
     private bool TryRunAs(RequestName name)

@@ -21,7 +21,7 @@ public static class IdempotencyEndpointConventionBuilderExtensions
     /// <param name="builder">An endpoint or a group.</param>
     /// <param name="scope">Names the caller of a request, after the endpoint's filters have run. Requests share a key
     /// only if it returns the same text, so include the user and the tenant, and nothing that differs in a repeat.
-    /// </param>
+    /// If two signed-in users get the same text and use the same key, the second is rejected.</param>
     public static T WithIdempotencyKey<T>(this T builder, Func<HttpContext, string?> scope)
         where T : IEndpointConventionBuilder
     {

@@ -33,6 +33,7 @@ internal sealed class RecordSearch
         var declared = (scope ?? FormerScope.Of)(context) ?? "";
         scoped = RequestName.Of(declared, key, FormerScope.WithoutRecords(context, header));
         caller = scope is null ? new(context) : null;
+        User = scope is null ? 0 : RequestCaller.DigestUser(context.User);
         Name = scoped;
         Fingerprint = fingerprint;
         Detailed = caller is null ? null : CallerFingerprint.Of(fingerprint, caller.Details);
@@ -44,6 +45,9 @@ internal sealed class RecordSearch
     public RecordClient Client { get; private set; } = null!;
 
     public ByteString Fingerprint { get; }
+
+    /// <inheritdoc cref="RequestRecord.User"/>
+    public ulong User { get; }
 
     /// <summary>The fingerprint with the details of the caller; null: the caller is declared.</summary>
     public ByteString? Detailed { get; }
@@ -81,6 +85,11 @@ internal sealed class RecordSearch
             : RepeatResponse.KeyReused;
     }
 
+    /// <summary>The response to the request if its declared caller has had another signed-in user; null: it has not.
+    /// </summary>
+    public RepeatResponse? CompareUser(ulong earlier) =>
+        caller is null && earlier != 0 && earlier != User ? RepeatResponse.OtherUser : null;
+
     /// <summary>An owner of version 0.3.0 does not say so itself.</summary>
     private bool IsUnrelated(RequestRecord record) => CallerFingerprint.AreUnrelated(record.Fingerprint, Detailed!);
 
@@ -92,7 +101,7 @@ internal sealed class RecordSearch
     {
         Name = name;
         Client = new(home, name.Record);
-        return Client.BeginAsync(fingerprint);
+        return Client.BeginAsync(fingerprint, User);
     }
 
     /// <summary>Changes to the name of version 0.3.0 if that has a record, or if a repeat may reach that version. The

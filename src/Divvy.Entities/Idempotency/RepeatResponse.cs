@@ -23,6 +23,11 @@ internal sealed record RepeatResponse(string Outcome, RequestDelegate WriteAsync
         "missing", StatusCodes.Status400BadRequest, "KeyMissing",
         "This request needs the header Idempotency-Key, with a value that is unique and the same in each retry.");
 
+    public static RepeatResponse OtherUser { get; } = Problem(
+        "unclear", StatusCodes.Status422UnprocessableEntity, "CallerUnclear",
+        "An earlier request with this idempotency key had the same declared caller, but another signed-in user. It may"
+            + " have taken effect, and this one has not.");
+
     /// <summary>What keeps a request from being recognized as a repeat; null: this is another kind of response.
     /// </summary>
     public string? Difference { get; private init; }

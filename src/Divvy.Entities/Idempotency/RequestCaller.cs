@@ -1,5 +1,8 @@
+using System.Buffers.Binary;
 using System.Net;
 using System.Security.Claims;
+using System.Text;
+using Divvy.StorageFormats;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authentication.Cookies;
 using Microsoft.AspNetCore.Http;
@@ -48,6 +51,19 @@ internal sealed class RequestCaller
     /// </summary>
     public IReadOnlyDictionary<string, string> Details => details;
 
+    /// <summary>A digest of the signed-in user and its tenant; 0: no claim names a user.</summary>
+    public static ulong DigestUser(ClaimsPrincipal user)
+    {
+        if (FindSubject(user) is not { } subject)
+            return 0;
+        var tenants = user.Claims.Where(claim => CallerNames.TenantClaims.Contains(claim.Type))
+            .Select(claim => claim.Value).Distinct().Order(StringComparer.Ordinal);
+        var text = string.Concat(tenants.Prepend(subject.Value).Prepend(subject.Issuer).Select(WithLength));
+        return BinaryPrimitives.ReadUInt64LittleEndian(ValueNames.Digest(Encoding.UTF8.GetBytes(text))) | 1;
+
+        static string WithLength(string part) => $"{part.Length}:{part}";
+    }
+
     private static Claim? FindSubject(ClaimsPrincipal user) => user.Claims
         .Where(claim => claim.Value.Length > 0 && CallerNames.SubjectClaims.Contains(claim.Type))
         .MinBy(claim => Array.IndexOf(CallerNames.SubjectClaims, claim.Type));
@@ -81,6 +97,8 @@ internal sealed class RequestCaller
             return;
         if (CallerNames.HostHeaders.Contains(header))
             value = DomainOf(value);
+        if (header.Equals(HeaderNames.Baggage, IgnoreCase))
+            value = CallerNames.WithoutTraceBaggage(value);
         var isIdentity = CallerNames.TenantHeaders.Contains(header)
             || (!hasSubject && CallerNames.SubjectHeaders.Contains(header));
         if (value.Length > 0)

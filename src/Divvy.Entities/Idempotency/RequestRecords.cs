@@ -195,7 +195,7 @@ internal sealed class RequestRecords(EntityContext context, OpenShard shard)
         }
 
         // Only the keys of a response's parts need the attempt.
-        var finished = new RequestRecord { Fingerprint = record.Fingerprint, Response = response };
+        var finished = new RequestRecord { Fingerprint = record.Fingerprint, Response = response, User = record.User };
         finished.Attempt = response.Parts > 0 ? record.Attempt : 0;
         change.Set(transaction, change.RecordKey, new(finished.ToByteArray(), change.After(change.Retention)));
     }

@@ -25,6 +25,12 @@ internal static partial class RequestTelemetry
             + " idempotency key only in {Difference}. Declare the caller with WithIdempotencyKey(context => ...).")]
     public static partial void LogUnclear(ILogger logger, string? endpoint, string difference);
 
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "A request to {Endpoint} was rejected, because the function in WithIdempotencyKey has returned the"
+            + " same caller for two signed-in users. Include the user in it, and check that its claim exists.")]
+    public static partial void LogOtherUser(ILogger logger, string? endpoint);
+
     [LoggerMessage(Level = LogLevel.Warning, Message = "The outcome of a request to {Endpoint} is unknown. {Cause}")]
     public static partial void LogUnknown(ILogger logger, string? endpoint, string cause);
 

@@ -66,12 +66,13 @@ internal sealed class StoreReceipt(ShardStore store, OpenShards shards, RequestK
     }
 
     /// <summary>Finds what an earlier attempt has left; null: none has written.</summary>
-    /// <param name="request">The request.</param>
-    /// <param name="fingerprint">Its fingerprint.</param>
+    /// <param name="search">Has named the request.</param>
     /// <param name="home">The namespace of its record.</param>
-    public Task<StoredResponse?> FindAsync(RequestName request, ByteString fingerprint, EntityTransport home)
+    public Task<StoredResponse?> FindAsync(RecordSearch search, EntityTransport home)
     {
-        receipt = new() { RequestHash = fingerprint, Record = request.Scoped, HasCallerNote = callerNote is not null };
+        var request = search.Name;
+        receipt = new() { RequestHash = search.Fingerprint, Record = request.Scoped, User = search.User };
+        receipt.HasCallerNote = callerNote is not null;
         var life = RecordOperation.UnfinishedLife(home.Options.IdempotencyRetention);
         expiresMs = (shards.Time.GetUtcNow() + life).ToUnixTimeMilliseconds();
         var own = NameOf(request.Record);
@@ -107,6 +108,7 @@ internal sealed class StoreReceipt(ShardStore store, OpenShards shards, RequestK
     {
         var full = new StoredResponse(response ?? new()) { RequestHash = receipt.RequestHash, Record = receipt.Record };
         full.HasCallerNote = receipt.HasCallerNote;
+        full.User = receipt.User;
         var kept = full.CalculateSize() <= shards.Options.MaxValueBytes ? full : receipt;
         var value = new StoredValue(kept.ToByteArray(), (shards.Time.GetUtcNow() + retention).ToUnixTimeMilliseconds());
         return store.TransactAsync(key, transaction =>

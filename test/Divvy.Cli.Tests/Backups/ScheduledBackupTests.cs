@@ -85,6 +85,47 @@ public sealed partial class ScheduledBackupTests
         (await site.RunAsync("ls divvy-*.dump")).Split('\n').Length.ShouldBe(2);
     }
 
+    [InstalledFact("helm", "initdb")]
+    public async Task CronJob_OfADamagedOrEmptiedSchema_Fails_AndDeletesNoOlderDump()
+    {
+        await using var postgres = new Postgres();
+        await postgres.InitializeAsync();
+        await using var site = new BillingSite(postgres, hasDisk: false);
+        await RenderAsync(site, "nodes.discovery=database");
+        await site.StartWithDueTimerAsync();
+        await site.RunAsync("sh backup.sh; mv divvy-*.dump divvy-20010101T000000Z.dump");
+
+        foreach (var (damage, cause) in new[]
+        {
+            ("DELETE FROM divvy.entries WHERE namespace <> ''", "has no values"),
+            ("INSERT INTO divvy.migrations VALUES (0, 0)", "half restored"),
+            ("DELETE FROM divvy.migrations WHERE version = 0; DELETE FROM divvy.entries", "half restored"),
+        })
+        {
+            await postgres.AskAsync(damage);
+            (await site.RunAsync("! BACKUP_KEEP=1 sh backup.sh")).ShouldContain(cause);
+            File.Exists(site.Folder.File("divvy-20010101T000000Z.dump")).ShouldBeTrue();
+        }
+    }
+
+    [InstalledFact("helm", "initdb")]
+    public async Task CronJob_WithAFormerPrimaryAmongItsHosts_DumpsThePromotedServer()
+    {
+        await using var former = new Postgres();
+        await using var promoted = new Postgres();
+        await former.InitializeAsync();
+        await using var site = new BillingSite(former, hasDisk: false);
+        await RenderAsync(site, "nodes.discovery=database");
+        await site.StartWithDueTimerAsync();
+        await promoted.FollowAsync(former);
+        await promoted.PromoteAsync();
+        await promoted.AskAsync("CREATE TABLE divvy.after_the_failover ()");
+
+        await site.RunAsync($"PGHOST=127.0.0.1,127.0.0.1 PGPORT={former.Port},{promoted.Port} sh backup.sh");
+
+        (await site.RunAsync("pg_restore --list divvy-*.dump")).ShouldContain("after_the_failover");
+    }
+
     [InstalledFact("systemd-analyze")]
     public async Task Service_DeletesOldBackups_OnlyAfterItHasSavedANewOne()
     {

@@ -31,11 +31,41 @@ save_store() {
   fail "no member has sent a current snapshot"
 }
 
+# A former primary can be writable too. Of several hosts, the one with the newest timeline has the data.
+choose_host() {
+  case ${PGHOST:-} in *,*) ;; *) return 0 ;; esac
+  timeline="SELECT ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::int"
+  hosts=$PGHOST ports=${PGPORT:-} number=0 newest=0
+  for host in $(echo "$hosts" | tr , ' '); do
+    number=$((number + 1))
+    port=$(echo "$ports" | cut -d , -f "$number")
+    found=$(PGHOST=$host PGPORT=$port psql --no-password -XAtq -c "$timeline" 2>/dev/null) || continue
+    if [ "$found" -gt "$newest" ]; then
+      newest=$found
+      export PGHOST="$host" PGPORT="$port"
+    fi
+  done
+}
+
 save_postgresql() {
+  choose_host
   pg_dump --no-password --format custom --schema "\"${BACKUP_SCHEMA:-divvy}\"" --file "$1"
   pg_restore --file /dev/null "$1"
-  rows='/^\\\.$/ { inside = 0 } inside { count++ } /^COPY / { inside = 1 } END { print count + 0 }'
-  echo "values     $(pg_restore --data-only --table entries --file - "$1" | awk "$rows")"
+  echo "values     $(count_postgresql "$1")"
+}
+
+# Prints how many rows of a table in a dump meet a condition of awk.
+count_rows() {
+  pg_restore --data-only --table "$2" --file - "$1" |
+    awk -F '\t' '/^\\\.$/ { inside = 0 } inside && ('"${3:-1}"') { count++ } /^COPY / { inside = 1 } END { print count + 0 }'
+}
+
+count_postgresql() {
+  count_rows "$1" entries '$1 != ""'
+}
+
+count_store() {
+  $divvy store snapshot status "$1" | awk '$1 == "values" { count = $2 } END { print count + 0 }'
 }
 
 check_store() {
@@ -44,8 +74,17 @@ check_store() {
   esac
 }
 
-# Every restore begins with the settings of its own version, which an older server may not know.
+# A dump of a half-restored schema is rejected by 'divvy database accept', which makes these checks and more.
+is_whole() {
+  [ "$(count_rows "$1" migrations '$1 == 0')" = 0 ] && [ "$(count_rows "$1" migrations)" != 0 ] || return 1
+  [ "$(count_rows "$1" migrations '$1 >= 3')" != 0 ] || return 0
+  [ "$(count_rows "$1" identity)$(count_rows "$1" node_secret)$(count_rows "$1" entries '$1 == "" && $2 == 0')" = 111 ] &&
+    pg_restore --list "$1" | grep -q ' TRIGGER .* second_load '
+}
+
 check_postgresql() {
+  is_whole "$1" || fail "$PWD/$1 is saved, but its schema is half restored. See 'A rejected database' in docs/operate/backup.md"
+  # Every restore begins with the settings of its own version, which an older server may not know.
   settings=$(pg_restore --file - --use-list /dev/null "$1")
   printf 'BEGIN;\n%s\nROLLBACK;\n' "$settings" | psql --no-password -Xq -v ON_ERROR_STOP=1 >/dev/null ||
     fail "$PWD/$1 is saved, but this server could not restore it. Use the pg_dump of the server's own version"
@@ -70,5 +109,12 @@ sync "$name" .
 "check_$BACKUP_ENGINE" "$name"
 
 # The new file stays even if the clock has gone back.
-printf '%s\n' divvy-????????T??????Z."$suffix" | grep -Fvx "$name" | sort -r | tail -n "+$BACKUP_KEEP" | xargs rm -f
+outdated=$(printf '%s\n' divvy-????????T??????Z."$suffix" | grep -Fvx "$name" | sort -r | tail -n "+$BACKUP_KEEP")
+if [ -n "$outdated" ] && [ "$("count_$BACKUP_ENGINE" "$name")" = 0 ]; then
+  for file in $outdated; do
+    [ "$("count_$BACKUP_ENGINE" "$file" 2>/dev/null)" = 0 ] ||
+      fail "$PWD/$name is saved, but has no values, while $file has some. If they were deleted on purpose, delete that file"
+  done
+fi
+echo "$outdated" | xargs rm -f
 echo "Saved and verified $PWD/$name"

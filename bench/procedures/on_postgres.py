@@ -70,11 +70,11 @@ class OnPostgres(Bank):
         self.replica.promote()
         self.primary, self.replica = self.replica, self.primary
         self.trade()
-        if self.chooses("the former primary boots"):
+        if self.chooses("the former primary boots, and all nodes restart"):
             self.replica.start()
-            if self.chooses("all nodes restart"):
-                self.stop_all()
-                self.start_all()
+            self.expect()
+            self.stop_all()
+            self.start_all()
             self.expect()
         self.replica.follow(self.primary)
         self.expect()

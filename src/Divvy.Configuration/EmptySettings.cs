@@ -25,7 +25,7 @@ internal static class EmptySettings
         ],
         ["Divvy:Server"] =
         [
-            "Etcd", "EtcdUser", "EtcdPassword", "EtcdPasswordFile", "Access:UsersFile",
+            "Etcd", "Prefix", "EtcdUser", "EtcdPassword", "EtcdPasswordFile", "Access:UsersFile",
             .. Under("Store", ["DataDirectory", "Peers", "Join", "ClusterToken", "PeerSecretFile"]),
             .. Under("EtcdCredentials", tls), .. Under("Tls", tls), .. Under("HttpTls", tls),
             .. Under("Store:PeerTls", ["TrustedAuthorityPath", "CertificatePath", "KeyPath"]),

@@ -59,7 +59,7 @@ internal sealed class ServerAccess(AccessControl control, ShardServerOptions set
     {
         foreach (var clause in settings.Etcd is null ? OpenPorts.FindOfStore(settings.Store, hasPeerSecret) : [])
             logger.HasWarning(clause);
-        foreach (var clause in settings.Store.EmptySettings)
+        foreach (var clause in settings.EmptySettings)
             logger.HasWarning(clause);
         var exposed = settings.Ports.Where(port => !IPAddress.IsLoopback(port.Address.Address)).ToList();
         var reached = exposed.Where(port => port.Tls?.AuthorityPath is null).Select(port => port.Address).ToList();

@@ -60,7 +60,7 @@ internal static partial class ServerLog
     [LoggerMessage(LogLevel.Warning, "Some features will fail, because {Cause}")]
     public static partial void LacksPermission(this ILogger logger, string cause);
 
-    [LoggerMessage(LogLevel.Warning, "Starting the server again, because its etcd was restored or replaced")]
+    [LoggerMessage(LogLevel.Warning, "Starting the server again, because its store was restored or replaced")]
     public static partial void StartsAgain(this ILogger logger);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Stopping")]

@@ -11,12 +11,6 @@ public sealed class ServerStoreOptions
     /// <summary>The directory for the member's log and snapshots. Default: none; data is kept in memory.</summary>
     public string? DataDirectory { get; set; }
 
-    /// <summary>A clause about the server if its data directory is what a missing variable leaves behind (D11).
-    /// </summary>
-    internal IEnumerable<string> EmptySettings => DataDirectory is ""
-        ? ["keeps its store in the current directory, because --data-dir or Store:DataDirectory is present but empty"]
-        : [];
-
     /// <summary>The member's name, which is unique in its cluster.</summary>
     public string Name { get; set; } = new EmbeddedStoreOptions().Name;
 

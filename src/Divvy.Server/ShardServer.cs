@@ -73,6 +73,8 @@ public sealed class ShardServer : IAsyncDisposable
         {
             HasRoomForValues = quota is null ? null : quota.HasRoomAsync,
             HasReserveForValues = quota is null ? null : quota.HasReserve,
+            // A store in memory is empty after each start, and a node's own instance never outlives it.
+            HasDurableStore = own is null || (settings.NodeStore is null && settings.Store.DataDirectory is not null),
             WriteDirectly = own?.Store.CreateWriter(),
             ValueTables = own?.Store.CreateValueTables(),
             ReadOwnMember = own is null ? null : () => MemberReadings.Of(own, settings),
@@ -82,7 +84,7 @@ public sealed class ShardServer : IAsyncDisposable
             Warnings = () =>
             [
                 .. OpenPorts.Find(settings, control.Anonymous, () => own!.Store.HasAuth, HasPeerSecret),
-                .. settings.Store.EmptySettings,
+                .. settings.EmptySettings,
             ],
             ReadRoles = () => ServerAccess.ReportRoles(control),
         };
@@ -123,8 +125,9 @@ public sealed class ShardServer : IAsyncDisposable
     }
 
     /// <summary>Completes with the cause when the server cannot continue because the store's disk failed, or because
-    /// its external etcd was restored. In the latter case, start a new server.</summary>
-    public Task<Exception> Failed => own?.Store.Failed ?? (field ??= WaitForRestoreAsync());
+    /// its store has gone back and its generations were raised. In the latter case, start a new server.</summary>
+    public Task<Exception> Failed =>
+        field ??= own is null ? WaitForRestoreAsync() : Task.WhenAny(own.Store.Failed, WaitForRestoreAsync()).Unwrap();
 
     /// <summary>Null: the server does not listen.</summary>
     internal AccessDoor? Door { get; }
@@ -205,7 +208,7 @@ public sealed class ShardServer : IAsyncDisposable
         }
     }
 
-    /// <summary>Runs until it is cancelled, and starts a new server whenever the external etcd was restored. It
+    /// <summary>Runs until it is cancelled, and starts a new server whenever its store was restored. It
     /// disposes this server and those after it.</summary>
     /// <exception cref="ShardServerException">The store has failed, or a new server cannot start.</exception>
     internal async Task RunAsync(ILoggerFactory loggers, CancellationToken cancellationToken)
@@ -214,7 +217,7 @@ public sealed class ShardServer : IAsyncDisposable
         {
             await using var running = server;
             await running.Failed.WaitAsync(cancellationToken);
-            if (running.own is not null)
+            if (!running.coordination.Mirror.Superseded.IsCompleted)
                 running.ThrowIfFailed();
             logger.StartsAgain();
         }
@@ -223,11 +226,11 @@ public sealed class ShardServer : IAsyncDisposable
     /// <exception cref="ShardServerException">The store stopped because of a failure, or was restored.</exception>
     public void ThrowIfFailed()
     {
-        if (own is null && coordination.Mirror.Superseded.IsCompleted)
+        if (coordination.Mirror.Superseded.IsCompleted)
             throw RestoredFailure();
-        if (Failed is { IsCompletedSuccessfully: true, Result: MemberRejectedException rejected })
-            throw own!.Explain(rejected, settings.Store);
-        if (Failed is { IsCompletedSuccessfully: true, Result: var failure })
+        if (own?.Store.Failed is { IsCompletedSuccessfully: true, Result: MemberRejectedException rejected })
+            throw own.Explain(rejected, settings.Store);
+        if (own?.Store.Failed is { IsCompletedSuccessfully: true, Result: var failure })
         {
             throw new ShardServerException(
                 ServerProblem.Disk,
@@ -265,7 +268,7 @@ public sealed class ShardServer : IAsyncDisposable
     }
 
     private static ShardServerException RestoredFailure() =>
-        new(ServerProblem.NotFound, "etcd was restored or replaced while this server ran. Start the server again.");
+        new(ServerProblem.NotFound, "the store was restored or replaced. Start the server again.");
 
     private async Task<Exception> WaitForRestoreAsync()
     {

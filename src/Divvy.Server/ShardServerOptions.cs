@@ -64,6 +64,22 @@ public sealed class ShardServerOptions
     /// <summary>A prefix for every key in the store, for sharing one etcd. Must start with '/'.</summary>
     public string Prefix { get; set; } = "";
 
+    /// <summary>The command line has <c>--prefix</c>, without a text.</summary>
+    internal bool HasEmptyPrefix { get; set; }
+
+    /// <summary>A clause about the server for each setting that is what a missing variable leaves behind (D11).
+    /// </summary>
+    internal IEnumerable<string> EmptySettings
+    {
+        get
+        {
+            if (Store.DataDirectory is "")
+                yield return "keeps its store in the current directory, because --data-dir is present but empty";
+            if (HasEmptyPrefix)
+                yield return "keeps its keys without a prefix, because --prefix is present but empty";
+        }
+    }
+
     /// <summary>How long an instance can be unresponsive before its session expires, unless its namespace overrides it.
     /// </summary>
     public TimeSpan SessionTtl { get; set; } = Coordination.CoordinationOptions.DefaultSessionTtl;

@@ -5,7 +5,6 @@ using Divvy.Consensus.State;
 using Divvy.Store.Disk;
 using Divvy.Store.Node;
 using Divvy.Store.Peers;
-using Divvy.Store.Recovery;
 using Divvy.Store.Replication;
 using Divvy.Store.Snapshots;
 using Divvy.Store.Wal;
@@ -20,6 +19,10 @@ namespace Divvy.Store;
 /// </summary>
 internal static class DurableMember
 {
+    /// <summary>The members of a restored cluster begin at this entry. No other snapshot ends here, because the first
+    /// election begins the second term.</summary>
+    public static readonly EntryId Restored = new(new Term(1), new LogIndex(2));
+
     /// <summary>A new cluster's members all begin as if they had applied this entry.</summary>
     private static readonly EntryId genesis = new(new Term(1), new LogIndex(1));
 
@@ -65,7 +68,7 @@ internal static class DurableMember
             return new MemberStart(identity, replica, raft, durable, state, environment.Transport(identity), disks)
             {
                 Repair = content.Repair,
-                IsNewlyRestored = last == Restoring.Beginning && entries.Count == 0,
+                IsNewlyRestored = last == Restored && entries.Count == 0,
             };
         }
         catch

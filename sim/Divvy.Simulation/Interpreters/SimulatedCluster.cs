@@ -82,7 +82,7 @@ internal sealed class SimulatedCluster(InterpreterNodes nodes) : ISimulatedClust
     public Task ResumeAsync()
     {
         nodes.IsPaused = false;
-        return nodes.AdministerAsync(admin => new PauseAdmin(admin).ResumeAsync(Space, null, default));
+        return nodes.AdministerAsync(admin => new PauseAdmin(admin).ResumeAsync(Space, null, isForced: false, default));
     }
 
     public async Task<IReadOnlyList<ExportedValue>> ExportAsync()

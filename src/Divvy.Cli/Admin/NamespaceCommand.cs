@@ -84,7 +84,7 @@ internal static class NamespaceCommand
     private static Command Resume(AdminVerb verb)
     {
         var name = Name();
-        var force = TypedOption.Flag("--force", "Also after an import that has not finished, keeping what it has left.");
+        var force = TypedOption.Flag("--force", "Also after an unfinished import, keeping what it has left.");
         return verb.Global("resume", "End a pause.", [name, force], async (call, cancel) =>
         {
             var own = call with { Namespace = call.Parsed.GetRequiredValue(name) };

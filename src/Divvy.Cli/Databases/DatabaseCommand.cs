@@ -111,7 +111,7 @@ internal sealed class DatabaseCommand(CommandConsole console)
                         + " others stop serving.");
                 call.Note(paused?.ToLines() ?? []);
                 if (endsPause)
-                    call.Note("This cancels the pause of the previous acceptance. To keep it, repeat this with --pause.");
+                    call.Note("This cancels the pause of the previous acceptance. To keep it, add --pause.");
             });
     }
 

@@ -141,6 +141,7 @@ internal sealed class ServerCommand
         Namespace = parsed.GetValue(name),
         NamespaceConfig = settings.Config(parsed),
         Prefix = parsed.GetValue(prefix) ?? "",
+        HasEmptyPrefix = parsed.GetResult(prefix) is { Implicit: false } && parsed.GetValue(prefix) is "",
         SessionTtl = parsed.GetValue(sessionTtl).Value,
         ControllerTtl = parsed.GetValue(controllerTtl).Value,
         Id = parsed.GetValue(id),

@@ -9,7 +9,8 @@ internal sealed record PausedWork(string Namespace, IReadOnlyList<WorkView> Work
     {
         var paused = $"{Namespace} is paused until you run 'divvy ns resume {Namespace}'.";
         if (Work.Count == 0)
-            return [$"{paused} The restored values have no work that is due."];
+            return [$"{paused} This backup has no work that is due. If the values are elsewhere, run"
+                + $" 'divvy entities pending -n {Namespace}'."];
         using var table = new StringWriter { NewLine = "\n" };
         StatusCommands.TableOf(Work).WriteTo(table);
         return [$"{paused} This work then runs, and may have run before:", .. table.ToString().TrimEnd().Split('\n')];

@@ -7,6 +7,9 @@ namespace Divvy.Client.Hosting;
 /// </summary>
 internal interface IHostStore
 {
+    /// <summary>Whether the servers' store has the values, and not a database.</summary>
+    bool IsInServers { get; }
+
     /// <summary>Why the store cannot use its database; null: it can, or there is none.</summary>
     string? DatabaseProblem { get; }
 

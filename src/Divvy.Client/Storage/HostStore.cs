@@ -10,6 +10,8 @@ namespace Divvy.Client.Storage;
 /// <param name="space">The namespace.</param>
 internal sealed class HostStore(Func<OpenShards> shards, string space) : IHostStore
 {
+    public bool IsInServers => !shards().Client.IsDatabase;
+
     public string? DatabaseProblem => shards().Client is { IsDatabase: true } client ? client.Problem : null;
 
     public string? DatabaseRejection => shards().Client.Guard?.Health is { } health

@@ -44,7 +44,7 @@ internal sealed class OpenShards : IShardServices, IDisposable
         Shapes = new NamespaceShapes(options);
         Time = time;
         Rounds = new(time);
-        this.servers = new ServerEngine(servers);
+        this.servers = new ServerEngine(servers) { Cluster = () => host?.Cluster };
         this.logger = logger ?? NullLogger.Instance;
         ForeignKeys = new ForeignKeyPolicy(options, time, this.logger);
         AmbientTransactions = new AmbientTransactionWarning(this.logger);

@@ -21,7 +21,9 @@ internal static class DeployCheck
         return Conclude(
             [.. Of(store), .. full, .. OfSpareMember(store), .. ofSpaces, .. zones],
             "deploy",
-            "every shard is served, nothing is moving, and the store responds");
+            all.Count == 0
+                ? "the store responds, but has no namespace that you may see, so no shard is served"
+                : "every shard is served, nothing is moving, and the store responds");
     }
 
     /// <param name="found">The reasons, in any order.</param>

@@ -162,7 +162,7 @@ internal sealed partial class IdleSweep(EntityContext context, OpenShard shard, 
             var timers = await TryExpireAsync(type, mark.Key).ConfigureAwait(false);
             if (timers.Count is 0 or > MaxTimersToFire)
                 return true;
-            var firings = timers.Select(timer => new EntityRequest { Type = type, Fire = timer });
+            var firings = timers.Select(timer => new EntityRequest { Type = type, Fire = timer, Era = shard.Era });
             foreach (var request in firings.TakeWhile(_ => MayRun))
                 await context.Transport.SendAsync(mark.Key, request, default).ConfigureAwait(false);
             await TryExpireAsync(type, mark.Key).ConfigureAwait(false);

@@ -141,8 +141,9 @@ internal sealed partial class DueWork(EntityContext context, OpenShard shard, Tu
     private async Task<long?> FireAsync(Address own, StateKey value, StoredValue stored)
     {
         var startMs = context.NowMs;
-        var reply = await context.Transport.SendAsync(own.Key, new() { Type = own.Type, Fire = value.Name }, default)
-            .ConfigureAwait(false);
+        // Its retries can outlive a restore, after which the work may be paused.
+        var request = new EntityRequest { Type = own.Type, Fire = value.Name, Era = shard.Era };
+        var reply = await context.Transport.SendAsync(own.Key, request, default).ConfigureAwait(false);
         if (Read(value) != stored)
             return null;
         // It is due within this millisecond.

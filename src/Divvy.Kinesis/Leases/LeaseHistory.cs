@@ -1,5 +1,4 @@
 using Divvy.Core.Streams;
-using Divvy.Streams.Core;
 
 namespace Divvy.Kinesis.Leases;
 

@@ -65,8 +65,10 @@ internal sealed class MemberLoop(
             var stops = identity.Card.Stops;
             var answers = await ObserveAsync(cancellationToken);
             RejectClone(answers);
-            CheckRivals();
-            if (answers.Exists(answer => answer.IsRemoved))
+            // After a recovery on two survivors, each has removed the other. Neither may give up its data.
+            var removers = answers.Where(answer => answer.IsRemoved).ToLookup(one => members.WasRemoved(one.Card.Id));
+            CheckRivals(removers[true].FirstOrDefault()?.Card);
+            if (removers[false].Any())
             {
                 world.Logger.Removed(isLeaving() ? LogLevel.Information : LogLevel.Warning, config.Name);
                 return;
@@ -126,7 +128,8 @@ internal sealed class MemberLoop(
         !greeter.HasNews && identity.Card.IsSettled && !server.Store.Failed.IsCompleted && !server.Store.IsLeftBehind
         && lag is null && pilot.IsSettled(server.Members);
 
-    private void CheckRivals()
+    /// <param name="twin">A node of this cluster's ID that this one has removed, and that has removed this one.</param>
+    private void CheckRivals(NodeCard? twin)
     {
         var own = identity.Record;
         var listed = greeter.Foreigners.Where(one => peers.Listed.Contains(one.Asked)).Select(one => one.Card).ToList();
@@ -134,7 +137,8 @@ internal sealed class MemberLoop(
         var found = RivalClusters.FindMutual(own, listed) is { } rival
             ? $"its peers have formed two clusters: it is in {own.Cluster:x}, and {rival.Name} at {rival.Address} is in"
                 + $" {rival.Record.Cluster:x}"
-            : null;
+            : twin is null ? null
+            : $"its peers have formed two clusters: it and {twin.Name} at {twin.Address} have removed each other";
         if (found is not null && conflict is null)
             world.Logger.TwoClusters(config.Name, found);
         server.Coordination.AdminServices.Conflict = conflict = found;

@@ -7,7 +7,7 @@ namespace Divvy.Node.Life;
 
 /// <summary>Has an operator's change of a namespace wait until the database has it. In a cluster without disks, nothing
 /// else survives a crash of all nodes. Thread-safe.</summary>
-/// <remarks>Only the leader saves the settings (<see cref="LeaseLoop"/>), so an older copy never overwrites a newer one.
+/// <remarks>Only the leader saves the settings (<see cref="LeaseLoop"/>), so no older copy overwrites a newer one.
 /// </remarks>
 /// <param name="database">The node's database.</param>
 /// <param name="service">The node's first namespace, whose lease has the settings.</param>

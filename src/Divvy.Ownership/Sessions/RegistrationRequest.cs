@@ -30,6 +30,10 @@ internal sealed record RegistrationRequest
     /// <summary>The instance's SDK has peer credentials.</summary>
     public bool UsesCredentials { get; init; }
 
+    /// <summary>The cluster whose durable store has the instance's values, with its floor of events; null: none.
+    /// </summary>
+    public (string Id, long EventFloor)? ValuesCluster { get; init; }
+
     /// <summary>The session key's value, but for what this server adds.</summary>
     public required ServiceRecord Record { get; init; }
 
@@ -47,6 +51,7 @@ internal sealed record RegistrationRequest
             Session = new SessionId(register.Session),
             Seen = new Revision(register.SeenRevision),
             UsesCredentials = register.UsesCredentials,
+            ValuesCluster = register.ValuesCluster is "" ? null : (register.ValuesCluster, register.KnownEventFloor),
             Record = new ServiceRecord
             {
                 Address = register.Address,

@@ -75,6 +75,20 @@ internal sealed class SessionService(
         }
     }
 
+    /// <summary>An instance would serve empty values in another cluster, as behind a wrong prefix or directory (D9).
+    /// Raised generations show that an operator has chosen this store.</summary>
+    private void RequireClusterOfValues(RegistrationRequest request)
+    {
+        var own = services.Mirror.Current.Cluster;
+        if (request.ValuesCluster is not var (id, floor) || id == own.Id || own.EventFloor > floor)
+            return;
+        throw new RpcException(
+            RpcStatusCode.Unavailable,
+            $"the values of {request.Instance} are in cluster {id}, but server {options.ServerId} has another store."
+                + " Check its --etcd, --prefix and --data-dir. To continue with this store, run"
+                + " 'divvy store raise-generations'");
+    }
+
     private async Task<SessionStream> RegisterAsync(
         RegistrationRequest request, Caller? caller, CancellationToken cancellationToken)
     {
@@ -85,6 +99,7 @@ internal sealed class SessionService(
                 RpcStatusCode.FailedPrecondition,
                 $"the namespace {request.Space} is being deleted and takes no new instance");
         }
+        RequireClusterOfValues(request);
         if (request.UsesCredentials)
             await services.PeerKeys.EnsureAsync(cancellationToken).ConfigureAwait(false);
         var ttl = space.Config!.SessionTtlMs is { } milliseconds
@@ -117,6 +132,7 @@ internal sealed class SessionService(
             TakesReports = options.TakesReports,
             KeepsHistory = options.TakesReports,
             TakesBatches = true,
+            IsDurable = options.HasDurableStore,
             Cluster = services.Mirror.Current.Cluster.Id,
             EventFloor = services.Mirror.Current.Cluster.EventFloor,
         };

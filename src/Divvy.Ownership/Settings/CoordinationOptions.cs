@@ -87,6 +87,10 @@ public sealed record CoordinationOptions
     /// <summary>Whether this is the only node of its cluster, so that no other instance is about to register.</summary>
     internal Func<bool>? IsOnlyNode { get; init; }
 
+    /// <summary>Whether instances rely on the store to outlive the server. The server then stops if the store lacks an
+    /// acknowledged write, and its host starts a new one once the generations are raised.</summary>
+    internal bool HasDurableStore { get; init; }
+
     /// <summary>Proposes a transaction at the store member in this process, and returns its revision, or null if it was
     /// not applied. Throws <see cref="Rpc.RpcException"/> if that is unknown. Null: there is no member.</summary>
     internal Func<Rpc.Etcd.TxnRequest, Task<long?>>? WriteDirectly { get; init; }

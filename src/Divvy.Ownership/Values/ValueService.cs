@@ -23,9 +23,19 @@ internal sealed class ValueService(IEtcdClient store, StoreLayout layout, StoreM
     {
         Require(StoreLayout.IsName(request.Namespace), "a namespace");
         Require(request.Hashes.Count <= ValueMethods.MaxChanges, $"at most {ValueMethods.MaxChanges} hashes");
+        RequireCluster(request.Cluster, mirror);
         if (DuePages.CanRead(request) && FindTable(request.Namespace) is { } table)
             return await ReadDueAsync(table, request, context).ConfigureAwait(false);
         return await ReadUpToAsync(request, windows.EndOf(request), context).ConfigureAwait(false);
+    }
+
+    /// <summary>An owner's list of servers can include one of another cluster, which must not answer for its values.
+    /// </summary>
+    /// <exception cref="RpcException">The request names another cluster.</exception>
+    public static void RequireCluster(string cluster, StoreMirror mirror)
+    {
+        if (cluster.Length > 0 && cluster != mirror.Current.Cluster.Id)
+            throw new RpcException(RpcStatusCode.Unavailable, $"this server lacks the store of cluster {cluster}");
     }
 
     private async Task<ReadValuesResponse> ReadDueAsync(

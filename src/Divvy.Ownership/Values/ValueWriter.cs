@@ -43,6 +43,7 @@ internal sealed class ValueWriter(
     public async ValueTask<WriteValuesResponse> WriteAsync(WriteValuesRequest request, RpcServerContext context)
     {
         var setsValues = Validate(request);
+        RequireCluster(request.Cluster, mirror);
         if (IsRestored)
             throw Restored();
         if (setsValues && options.HasRoomForValues is { } hasRoom
@@ -51,7 +52,7 @@ internal sealed class ValueWriter(
 
         var known = FindRecord(request.Namespace, request.Shard);
         var table = IsOwner(request, known.Record) ? tables.Find(request.Namespace) : null;
-        var write = new Write(request, table, FloorOf(request), context);
+        var write = new Write(request, table, context);
         try
         {
             if (await TryWriteBatchAsync(write, known).ConfigureAwait(false) is not { } revision)
@@ -107,13 +108,6 @@ internal sealed class ValueWriter(
         return setsValues;
     }
 
-    /// <summary>The shard's stamp is above this if the store has the owner's previous write. Null: the owner is of an
-    /// earlier version, or the store is an embedded one, whose own restore ends all sessions.</summary>
-    private byte[]? FloorOf(WriteValuesRequest request) =>
-        request.Previous > 0 && options.MemberId == 0
-            ? ValueCodec.StampOf(request.Generation, request.Previous - 1)
-            : null;
-
     private VersionedShard FindRecord(string space, string shard) =>
         mirror.Current.Get(space).Shards.GetValueOrDefault(new ShardId(shard));
 
@@ -123,9 +117,12 @@ internal sealed class ValueWriter(
         var request = write.Request;
         if (request.Changes.Count == 0 || write.Bytes > ValueMethods.MaxBytes || !IsOwner(request, known.Record))
             return default;
-        return write.Table is { } table
-            ? table.TryWriteAsync(ValueCodec.BatchOf(request), known)
-            : new(joint.TryAsync(TransactionOf(write, known, isFirst: false, mirror.LastWrite), write.Bytes));
+        if (write.Table is not { } table)
+            return new(joint.TryAsync(TransactionOf(write, known, isFirst: false, mirror.LastWrite), write.Bytes));
+        // A table's command cannot require the previous write. Only a transaction tells a lag from a loss.
+        var hasPrevious = request.Previous == 0
+            || table.StampOf(request.Shard).CompareTo((request.Generation, request.Previous)) >= 0;
+        return hasPrevious ? table.TryWriteAsync(ValueCodec.BatchOf(request), known) : default;
     }
 
     /// <summary>Writes under the mirror's record, or else under the one that the store has.</summary>
@@ -182,7 +179,7 @@ internal sealed class ValueWriter(
     /// only some namespaces cannot stop it for the others.</summary>
     private RpcException ReportLoss(Write write)
     {
-        if (write.Context.FindFeature<Caller>()?.May(AccessRole.Host, null) != false)
+        if (options.HasDurableStore && write.Context.FindFeature<Caller>()?.May(AccessRole.Host, null) != false)
             mirror.NoteLoss();
         return Restored();
     }
@@ -280,9 +277,13 @@ internal sealed class ValueWriter(
         WriteValuesResponse? Response, VersionedShard Stored = default, bool IsFirst = false);
 
     /// <summary>A request, with what all its attempts share.</summary>
-    private readonly record struct Write(
-        WriteValuesRequest Request, LocalTable? Table, byte[]? Floor, RpcServerContext Context)
+    private readonly record struct Write(WriteValuesRequest Request, LocalTable? Table, RpcServerContext Context)
     {
+        /// <summary>The shard's stamp is above this if the store has the owner's previous write. Null: the owner has
+        /// not named one.</summary>
+        public byte[]? Floor =>
+            Request.Previous > 0 ? ValueCodec.StampOf(Request.Generation, Request.Previous - 1) : null;
+
         public byte[] Stamp { get; } = ValueCodec.StampOf(Request.Generation, Request.Sequence);
 
         public int Bytes { get; } = Request.CalculateSize();

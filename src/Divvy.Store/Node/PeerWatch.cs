@@ -1,6 +1,5 @@
 using Divvy.Consensus.Raft;
 using Divvy.Store.Metrics;
-using Divvy.Store.Recovery;
 using Divvy.Store.Replication;
 using Divvy.Store.Peers;
 using Microsoft.Extensions.Logging;

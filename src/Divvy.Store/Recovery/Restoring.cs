@@ -1,4 +1,3 @@
-using Divvy.Consensus.Raft;
 using Divvy.Consensus.Raft.Membership;
 using Divvy.Consensus.State;
 using Divvy.Store.Disk;
@@ -19,9 +18,6 @@ namespace Divvy.Store.Recovery;
 /// </summary>
 internal static class Restoring
 {
-    /// <summary>No other snapshot ends here, because the first election begins the second term.</summary>
-    public static readonly EntryId Beginning = new(new Term(1), new LogIndex(2));
-
     /// <exception cref="SnapshotDamagedException">The snapshot is not as it was written.</exception>
     /// <exception cref="DiskException">The folder is not empty, or cannot be written.</exception>
     public static StoreIdentity Restore(
@@ -68,7 +64,7 @@ internal static class Restoring
         // Alarms were about the old members; what is still wrong is found again.
         foreach (var alarm in state.Alarms.All.ToList())
             state.Alarms.Apply(new AlarmCommand(alarm, Raise: false));
-        state.Load(Beginning, MembershipState.Of([.. state.Members.All.Select(member => member.Id)]));
+        state.Load(DurableMember.Restored, MembershipState.Of([.. state.Members.All.Select(member => member.Id)]));
         var capture = new StateCapture(identity.ClusterId, state);
         SnapshotWriter.Write(disks.Snapshots!, capture, static step => step());
         using var log = WriteAheadLog.Create(

@@ -60,6 +60,24 @@ public sealed class NodeRestoreTests
         (await nodes.ReadAsync(0)).ShouldBe("saved");
     }
 
+    [InstalledFact("bash")]
+    public async Task Start_OfTwoNodesThatWereBothRecovered_KeepsTheirData_AndReportsTwoClusters()
+    {
+        await using var nodes = new MemberProcesses();
+        await SaveBackupAsync(nodes);
+        await nodes.KillAsync(0, 1);
+        await nodes.RunAsync("for node in 0 1; do divvy store recover --data-dir game-$node/node --force-new-cluster; done");
+
+        nodes.StartNode(0);
+        nodes.StartNode(1);
+
+        foreach (var node in (int[])[0, 1])
+        {
+            await nodes.WaitForLineAsync(node, "have removed each other");
+            Directory.Exists($"{nodes.Volume(node)}/node/member.removed").ShouldBeFalse();
+        }
+    }
+
     private static async Task SaveBackupAsync(MemberProcesses nodes)
     {
         nodes.StartNode(0);

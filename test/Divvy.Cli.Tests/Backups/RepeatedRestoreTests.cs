@@ -38,6 +38,7 @@ public sealed class RepeatedRestoreTests
         await servers.RunAsync("rm -r game-1 game-2");
         Start(0);
         await servers.WaitForLineAsync(0, "No connection to member");
+        await servers.WaitForReadinessAsync(false, 0);
         (await servers.RunAsync($"divvy store snapshot save stale.db --endpoints {servers.Admin(0)} 2>&1")).ShouldContain("has no leader");
         Start(1);
         await servers.WaitForLineAsync(1, "the peer game-0 is a member of cluster");

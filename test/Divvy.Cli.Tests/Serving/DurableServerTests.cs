@@ -34,14 +34,14 @@ public sealed class DurableServerTests : IDisposable
     public async Task Server_WithAnEmptyDataFolderFlag_WarnsAtItsStartAndInDoctor()
     {
         var node = new Node("single", folder.Path);
-        var script = $"cd \"$0\"; exec \"$1\" server --data-dir '' --listen {node.Listen} --http {node.Http}";
+        var script = $"cd \"$0\"; exec \"$1\" server --data-dir '' --prefix '' --listen {node.Listen} --http {node.Http}";
         await using var server = ChildProcess.Start("bash", ["-c", script, folder.Path, Path.Combine(AppContext.BaseDirectory, "divvy")]);
         await server.WaitForLineAsync(line => line.Contains("Server is ready"), "the server is ready");
 
         var console = new CapturedConsole();
         await console.RunAsync("doctor", "--server", node.Http);
 
-        server.Lines.ShouldContain(line => line.Contains("present but empty"));
+        server.Lines.Count(line => line.Contains("present but empty")).ShouldBe(2);
         console.Output.ShouldContain("present but empty");
     }
 

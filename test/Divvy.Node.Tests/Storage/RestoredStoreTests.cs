@@ -45,6 +45,16 @@ public sealed class RestoredStoreTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Request_OfAnotherCluster_IsRejected()
+    {
+        var read = new ReadValuesRequest { Namespace = "game", Cluster = "another" };
+        var write = new WriteValuesRequest { Namespace = "game", Shard = "0", Generation = 1, Sequence = Sequence, Cluster = "another" };
+
+        (await Should.ThrowAsync<RpcException>(async () => await bench.Server.UnaryAsync(ValueMethods.Read, read))).Message.ShouldContain("cluster another");
+        (await Should.ThrowAsync<RpcException>(async () => await bench.Server.UnaryAsync(ValueMethods.Write, write))).Message.ShouldContain("cluster another");
+    }
+
+    [Fact]
     public async Task Write_AfterTheOwnersPreviousOne_IsStored_AlsoWhenItIsRepeated()
     {
         await WriteAsync(Sequence - 1);

@@ -35,6 +35,7 @@ internal sealed class StoreBench : IAsyncDisposable
         var options = new CoordinationOptions
         {
             ServerId = "s",
+            HasDurableStore = true,
             CompactAfterBytes = 100_000,
             HasRoomForValues = () => new(!IsFull),
             ValueTables = store.CreateValueTables(),

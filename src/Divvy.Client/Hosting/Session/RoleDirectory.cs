@@ -49,6 +49,9 @@ internal sealed class RoleDirectory
     /// yet.</summary>
     public string? Cluster { get; set; }
 
+    /// <summary>Whether the store of <see cref="Cluster"/> outlives a restart of its servers.</summary>
+    public bool IsDurable { get; set; }
+
     /// <summary>Exceeds the sequence numbers of all events from before the store's last restore; 0: there was none. A
     /// restore ends all sessions, so it changes only while no shard is owned.</summary>
     public long EventFloor { get; set; }

@@ -145,6 +145,8 @@ internal sealed class SessionStream(
             ChecksShapes = true,
             ShapeRejection = options.Store?.ShapeReport ?? "",
         };
+        if (directory.IsDurable && options.Store?.IsInServers == true)
+            (register.ValuesCluster, register.KnownEventFloor) = (directory.Cluster ?? "", directory.EventFloor);
         foreach (var (name, value) in options.Labels)
             register.Labels[name] = value;
         return register;
@@ -160,6 +162,7 @@ internal sealed class SessionStream(
         if (registered.KeepsHistory)
             Reporter.HistoryOffered?.Invoke();
         directory.Cluster = registered.Cluster;
+        directory.IsDurable = registered.IsDurable;
         directory.EventFloor = registered.EventFloor;
         directory.Pause = registered.Pause;
         Verifier.Apply(registered.PeerAccess);

@@ -15,6 +15,9 @@ internal sealed class ServerEngine(ServerChannels servers) : IStateEngine
 
     private readonly ServerRotation rotation = new(servers, _ => TimeSpan.Zero);
 
+    /// <summary>Returns the cluster of the instance's session; null: there is none.</summary>
+    public Func<string?> Cluster { get; init; } = static () => null;
+
     public int ServerCount => servers.Count;
 
     /// <inheritdoc cref="EngineClient.FindTable"/>
@@ -139,7 +142,7 @@ internal sealed class ServerEngine(ServerChannels servers) : IStateEngine
         return write(new(claim.Namespace, claim.Shard.Value, claim.Generation.Value, batch.Sequence, rows));
     }
 
-    private static WriteValuesRequest WriteOf(ShardClaim claim, WriteBatch batch)
+    private WriteValuesRequest WriteOf(ShardClaim claim, WriteBatch batch)
     {
         var request = WriteOf(claim, batch.Sequence);
         request.Previous = batch.Previous;
@@ -151,16 +154,18 @@ internal sealed class ServerEngine(ServerChannels servers) : IStateEngine
         return request;
     }
 
-    private static WriteValuesRequest WriteOf(ShardClaim claim, long sequence) => new()
+    private WriteValuesRequest WriteOf(ShardClaim claim, long sequence) => new()
     {
+        Cluster = Cluster() ?? "",
         Namespace = claim.Namespace,
         Shard = claim.Shard.Value,
         Generation = claim.Generation.Value,
         Sequence = sequence,
     };
 
-    private static ReadValuesRequest ReadOf(ShardClaim claim, ulong first, ulong last, string from) => new()
+    private ReadValuesRequest ReadOf(ShardClaim claim, ulong first, ulong last, string from) => new()
     {
+        Cluster = Cluster() ?? "",
         Namespace = claim.Namespace,
         Shard = claim.Shard.Value,
         FirstHash = first,

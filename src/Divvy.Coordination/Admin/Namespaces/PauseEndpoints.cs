@@ -23,7 +23,10 @@ internal sealed class PauseEndpoints(PauseAdmin pauses)
                 return Results.Json(view, ValueJson.Default.PauseView);
             })
             .Accepts<PauseRequest>("application/json")
-            .Describe<PauseView>(AdminRules.Pause, Tag, "Pauses timers and messages, and optionally writes.");
+            .Describe<PauseView>(
+                AdminRules.Pause,
+                Tag,
+                "Pauses timers and messages, and optionally writes. import= keeps a pause until its ID ends it.");
         group.MapGet("", (string ns, string? id) => Results.Json(
                 pauses.Get(ns, Number(id, "id") ?? throw AdminException.BadRequest("the query needs id=")),
                 ValueJson.Default.PauseView))
@@ -31,6 +34,9 @@ internal sealed class PauseEndpoints(PauseAdmin pauses)
         group.MapDelete("", async (string ns, string? id, string? force, CancellationToken cancel) => Results.Json(
                 await pauses.ResumeAsync(ns, Number(id, "id"), force is "true", cancel).ConfigureAwait(false),
                 AdminJson.Default.NamespaceView))
-            .Describe<NamespaceView>(AdminRules.Resume, Tag, "Ends the pause id=, or the one without an end.");
+            .Describe<NamespaceView>(
+                AdminRules.Resume,
+                Tag,
+                "Ends the pause id=, or the one without an end. force=true also ends those of unfinished imports.");
     }
 }

@@ -1,9 +1,9 @@
 using Divvy.Store.Peers;
 using Divvy.Store.Replication;
 
-namespace Divvy.Store.Recovery;
+namespace Divvy.Store.Node;
 
-/// <summary>Checks the peers of a restored member that has not run yet, before it takes any message from them.</summary>
+/// <summary>Checks the peers of a restored member that has not run yet, before it takes their messages.</summary>
 /// <remarks>Members restore independently, so the same command gives the same IDs again. A member that is left from an
 /// earlier restore would win the election with its longer log, and undo the later restore. But its state shows that
 /// this member has run before.</remarks>

@@ -60,6 +60,22 @@ public sealed class DisklessNodeTests(Postgres postgres) : IClassFixture<Postgre
     }
 
     [InstalledFact("initdb")]
+    public async Task Node_WhoseSchemaAnotherNodeCreatesAgain_TakesNoShard_AndTheClusterIsNotSafe()
+    {
+        var admin = FreePort.Probe();
+        using var http = new HttpClient();
+        var survivor = await StartAsync();
+        await survivor.AddAsync();
+        await postgres.AskAsync($"ALTER SCHEMA {schema} RENAME TO {schema}_before");
+
+        await StartAsync($"Node:Admin={admin}");
+
+        await Eventually.HoldsAsync(async () =>
+            (await http.GetStringAsync($"http://127.0.0.1:{admin}/api/v1/safety")).ShouldContain("may be serving an empty one"));
+        survivor.CountOwned().ShouldBe(0);
+    }
+
+    [InstalledFact("initdb")]
     public async Task Node_TakesItsSecretFromTheDatabase_AndRejectsStrangers()
     {
         var node = await StartAsync();

@@ -39,6 +39,16 @@ public sealed class LeasePolicyTests
         Decide(expired, successor).Next.ShouldBe(expired with { Cluster = "green", Epoch = 4, GenerationFloor = 1 });
 
     [Fact]
+    public void Process_ThatHasUsedAnotherDatabaseInItsFormerCluster_NeedsAnOperator()
+    {
+        var survivor = holder with { FormerDatabase = "db-0" };
+
+        Decide(fresh, survivor).NeedsOperator.ShouldBeTrue();
+        Decide(fresh with { IsAccepted = true }, survivor).ShouldBe(LeaseDecision.Renew);
+        Decide(fresh, survivor with { FormerDatabase = "db-1" }).ShouldBe(LeaseDecision.Renew);
+    }
+
+    [Fact]
     public void OtherName_NeedsAnOperator()
     {
         var laptop = successor with { Name = "Laptop" };

@@ -47,6 +47,9 @@ internal sealed partial class DatabaseGuard(
     /// <summary>The epoch that this process has last held, with the first beat after its last write.</summary>
     private DatabaseRecord? own;
 
+    /// <summary>The lease that this process has last held, in any cluster.</summary>
+    private LeaseRow? held;
+
     private int hasWritten;
     private int hasLostWrites;
 
@@ -200,6 +203,7 @@ internal sealed partial class DatabaseGuard(
         {
             Record = cluster.Record,
             OwnBeat = IsRecorded(own) ? own!.Beat : null,
+            FormerDatabase = held?.Cluster != cluster.Cluster ? held?.Database : null,
             OthersAreReady = cluster.OthersAreReady,
             EarlierGeneration = cluster.EarlierGeneration,
         };
@@ -303,7 +307,7 @@ internal sealed partial class DatabaseGuard(
             eras = [next.Era, .. eras.Take(MaxKnownEras - 1)];
         if (tenancy != next)
             LogHeld(logger, host.Namespace, name, row.Epoch);
-        own = seen;
+        (own, held) = (seen, row);
         tenancy = next;
         var warning = row.HasLostWrites
             ? "It has lost acknowledged writes, as in a failover to an asynchronous replica. See"

@@ -14,6 +14,10 @@ internal sealed record Applicant(string Cluster, string Name)
     /// in that epoch.</summary>
     public long? OwnBeat { get; init; }
 
+    /// <summary>The database that this process has used in an earlier cluster, whose record is gone; null: none.
+    /// </summary>
+    public string? FormerDatabase { get; init; }
+
     /// <summary>Other instances report that they renew the lease.</summary>
     public bool OthersAreReady { get; init; }
 

@@ -39,6 +39,12 @@ internal static class LeasePolicy
     /// <summary>Why this is not the database that the cluster has been using; null: it is.</summary>
     private static string? FindMismatch(LeaseRow row, Applicant applicant)
     {
+        if (applicant.FormerDatabase is { } former && former != row.Database && !row.IsAccepted)
+        {
+            return $"This is not the database in which this instance has kept namespace {row.Namespace}, so other"
+                + $" instances may be serving an empty one. Stop them all, and restore it or see {Guide}.";
+        }
+
         if (applicant.Record is not { } record)
             return null;
         var isOwnNewEpoch = row.Cluster == applicant.Cluster && row.Epoch > record.Epoch;

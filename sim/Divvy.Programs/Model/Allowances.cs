@@ -320,9 +320,10 @@ internal static partial class Allowances
     /// the same failure from its callee.</summary>
     public static bool MayNotHaveStoredItsEnd(this History history, Run run) => history.IsFaulty(run.Ended, run.Ended + Slack);
 
-    /// <summary>E4: the same holds if a slow move of a request's record delays its end, until a repeat takes over.</summary>
+    /// <summary>E4: the same holds if a slow move of a request's record delays its end, until a repeat takes over. That move can
+    /// have begun while it ran, and have kept it from renewing its lease.</summary>
     public static bool WasTakenOverAtItsEnd(this History history, Run earlier, Run later) =>
-        earlier.Role == Role.Request && later.Began > earlier.Ended + Slack
+        earlier.Role == Role.Request && later.Began > earlier.Began + Slack
         && history.Responses.Any(one => one.Path == earlier.Cause && one.Sent <= earlier.Began && one.At > later.Began);
 
     /// <summary>E32: a reply is replayed if a call has begun after it that is not known to have changed nothing.</summary>

@@ -14,9 +14,10 @@ internal sealed class PauseClient(AdminCall call, TimeProvider time)
     public Task<PauseView> PauseAsync(PauseRequest request, CancellationToken cancel) =>
         call.Client.PostAsync<PauseView>(call.Path("pause"), request, cancel);
 
-    /// <summary>Keeps a pause until it is ended by its ID. A server of version 0.4.0 only renews it.</summary>
-    public Task<PauseView> HoldForImportAsync(PauseRequest renewal, string file, CancellationToken cancel) =>
-        call.Client.PostAsync<PauseView>(call.WithQuery("pause", ("import", file)), renewal, cancel);
+    /// <summary>Begins the pause of an import. With an ID, it keeps that pause until the ID ends it, where a server of
+    /// version 0.4.0 only renews it.</summary>
+    public Task<PauseView> PauseForImportAsync(PauseRequest request, string file, CancellationToken cancel) =>
+        call.Client.PostAsync<PauseView>(call.WithQuery("pause", ("import", file)), request, cancel);
 
     /// <summary>Ends one pause, or for null the one without an end. With force, those of imports end too.</summary>
     public Task<NamespaceView> ResumeAsync(long? id, bool isForced, CancellationToken cancel) =>

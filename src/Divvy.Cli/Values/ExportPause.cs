@@ -1,5 +1,6 @@
 using Divvy.Cli.Admin;
 using Divvy.Commands.Output;
+using Divvy.Coordination.Admin;
 
 namespace Divvy.Cli.Values;
 
@@ -16,11 +17,16 @@ internal sealed class ExportPause(PauseClient pauses, long id, TimeProvider time
     /// <summary>An import has changed values, and has not finished.</summary>
     public bool IsHeld { get; private set; }
 
-    /// <summary>Returns when no instance writes any more.</summary>
-    public static async Task<ExportPause> BeginAsync(AdminCall call, TimeProvider time, CancellationToken cancel)
+    /// <summary>Returns when no instance writes any more. With the file of an import, it replaces the pause that a
+    /// killed attempt has left.</summary>
+    public static async Task<ExportPause> BeginAsync(
+        AdminCall call, TimeProvider time, string? import, CancellationToken cancel)
     {
         var pauses = new PauseClient(call, time);
-        var view = await pauses.PauseAsync(new(Writes: true, LastsMs), cancel);
+        var request = new PauseRequest(Writes: true, LastsMs);
+        var view = import is null
+            ? await pauses.PauseAsync(request, cancel)
+            : await pauses.PauseForImportAsync(request, import, cancel);
         var pause = new ExportPause(pauses, view.Id, time);
         try
         {
@@ -50,7 +56,7 @@ internal sealed class ExportPause(PauseClient pauses, long id, TimeProvider time
         if (IsHeld)
             return;
         IsHeld = true;
-        await pauses.HoldForImportAsync(new(Writes: true, LastsMs, id), file, cancel);
+        await pauses.PauseForImportAsync(new(Writes: true, LastsMs, id), file, cancel);
     }
 
     /// <param name="replacesAll">Nothing is left of other unfinished imports, so their pauses end too.</param>

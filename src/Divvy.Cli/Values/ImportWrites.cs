@@ -18,7 +18,7 @@ internal sealed class ImportWrites(AdminCall call, TransferRun run, string fileN
     public bool IsUnfinished => pause?.IsHeld == true;
 
     public async Task PauseAsync(CancellationToken cancel) =>
-        pause ??= await ExportPause.BeginAsync(call, TimeProvider.System, cancel);
+        pause ??= await ExportPause.BeginAsync(call, TimeProvider.System, fileName, cancel);
 
     /// <summary>Runs a step of the import, and keeps up the pause if there is one.</summary>
     public Task<T> RetryAsync<T>(Func<Task<T>> step, CancellationToken cancel) => run.RetryAsync(

@@ -72,7 +72,7 @@ internal sealed class ShapeTransfer(AdminCall call, TransferRun run)
     {
         // The first look spares a namespace that is in use the pause.
         await RequireEmptyAsync(cancel);
-        await using var pause = await ExportPause.BeginAsync(call, TimeProvider.System, cancel);
+        await using var pause = await ExportPause.BeginAsync(call, TimeProvider.System, import: null, cancel);
         await RequireEmptyAsync(cancel);
         await pause.RenewAsync(cancel);
         await TryImportAsync(exported, isEmpty: true, cancel);

@@ -51,7 +51,9 @@ internal sealed class ValueExport(AdminCall call, TransferRun run, bool isConsis
     {
         writer.Write($"{ExportFrame.Begin}\n");
         var before = await run.RetryAsync(() => client.GetVersionAsync(cancel), cancel);
-        await using var pause = isConsistent ? await ExportPause.BeginAsync(call, TimeProvider.System, cancel) : null;
+        await using var pause = isConsistent
+            ? await ExportPause.BeginAsync(call, TimeProvider.System, import: null, cancel)
+            : null;
         var hasCollections = await WritePagesAsync(writer, pause, cancel);
         // After the values, so that it has every version that has written one.
         if (await run.RetryAsync(() => client.GetShapesAsync(cancel), cancel) is { Record: [_, ..] record })

@@ -9,7 +9,7 @@ internal sealed record UnfinishedImport(string Problem, string Remedy)
 {
     /// <summary>Null: no import holds the namespace.</summary>
     public static UnfinishedImport? Find(string space, IEnumerable<PauseHold> holds) =>
-        holds.FirstOrDefault(hold => hold.Import is not null) is { Import: var file }
+        holds.FirstOrDefault(hold => hold.UntilMs == PauseHold.UntilImported) is { Import: var file }
             ? new(
                 $"the import of {file} into {space} has not finished, so only some of its values are stored",
                 $"if it has stopped, run it again, or keep that mix with 'divvy ns resume {space} --force'")

@@ -148,6 +148,19 @@ public sealed class EntityImportTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Import_AfterOneThatWasKilledBeforeItsFirstChange_EndsThePauseOfThat()
+    {
+        await ExportAsync();
+        using var http = new HttpClient { BaseAddress = cluster.Address, DefaultRequestHeaders = { Authorization = new("Bearer", "admin") } };
+        using var left = await http.PostAsJsonAsync("api/v1/namespaces/default/pause?import=export.jsonl", new { writes = true, forMs = 600_000 });
+        left.EnsureSuccessStatusCode();
+
+        await ImportAsync("--replace");
+
+        (await cluster.RunAsync("ns resume default")).ShouldBe("Resumed.");
+    }
+
+    [Fact]
     public async Task Import_WithBothFlags_IsRejected() =>
         (await ImportAsync("--replace --keep-others", ExitCode.Usage)).ShouldContain("excludes");
 

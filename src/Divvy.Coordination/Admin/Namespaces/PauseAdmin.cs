@@ -17,43 +17,20 @@ internal sealed class PauseAdmin(AdminServices services)
     private readonly NamespaceAdmin namespaces = new(services);
 
     /// <exception cref="AdminException">400: the duration is invalid. 409: the pause to renew has ended.</exception>
-    public async Task<PauseView> PauseAsync(string name, PauseRequest request, CancellationToken cancellationToken)
-    {
-        if (request.ForMs is < 1 or > MaxMs)
-            throw AdminException.BadRequest($"forMs is {request.ForMs}; it must be 1 to {MaxMs}");
-        var untilMs = services.Time.GetUtcNow().ToUnixTimeMilliseconds() + request.ForMs;
-        PauseHold hold = null!;
-        await UpdateAsync(name, holds =>
-        {
-            var named = request.Id is { } id ? Find(name, holds, id) : null;
-            var replaced = untilMs is null ? holds.Find(other => other.UntilMs is null) : null;
-            var keepsWrites = named is null && replaced is { Writes: true };
-            hold = named is { Import: not null } ? named
-                : named is not null && named != replaced ? named with { UntilMs = untilMs }
-                : new(services.Mirror.Current.Revision.Value, request.Writes || keepsWrites, untilMs);
-            holds.RemoveAll(other => other.Id == hold.Id || (other.UntilMs is null && untilMs is null));
-            if (holds.Count >= MaxHolds)
-                throw AdminException.Conflict($"{name} has {MaxHolds} pauses already: wait until one has ended");
-            holds.Add(hold);
-        }, cancellationToken).ConfigureAwait(false);
-        return Get(name, hold.Id);
-    }
+    public Task<PauseView> PauseAsync(string name, PauseRequest request, CancellationToken cancellationToken) =>
+        PauseAsync(name, request, file: null, cancellationToken);
 
-    /// <summary>Keeps a pause until it is ended by its ID, because an import is about to change values. It takes the
-    /// place of the pause of an earlier attempt with that file.</summary>
+    /// <summary>Begins the pause of an import, or for a request with an ID keeps it until that ID ends it, because the
+    /// import is about to change values. Each takes the place of that of an earlier attempt with the file.</summary>
     /// <exception cref="AdminException">400: the file's name is too long. 409: the pause has ended.</exception>
-    public async Task<PauseView> HoldForImportAsync(
-        string name, long id, string file, CancellationToken cancellationToken)
+    public Task<PauseView> PauseForImportAsync(
+        string name, PauseRequest request, string file, CancellationToken cancellationToken)
     {
         if (file.Length > MaxFileName)
             throw AdminException.BadRequest($"import has {file.Length} characters; the most is {MaxFileName}");
-        await UpdateAsync(name, holds =>
-        {
-            var kept = Find(name, holds, id) with { UntilMs = long.MaxValue, Import = SafeText.Visible(file) };
-            holds.RemoveAll(other => other.Id == id || other.Import == kept.Import);
-            holds.Add(kept);
-        }, cancellationToken).ConfigureAwait(false);
-        return Get(name, id);
+        return request.Id is { } id
+            ? HoldAsync(name, id, SafeText.Visible(file), cancellationToken)
+            : PauseAsync(name, request, SafeText.Visible(file), cancellationToken);
     }
 
     /// <exception cref="AdminException">409: the pause has ended.</exception>
@@ -77,11 +54,47 @@ internal sealed class PauseAdmin(AdminServices services)
         if (id is null && !isForced && UnfinishedImport.Find(name, holds) is var (problem, remedy))
             throw AdminException.Conflict($"{problem}: {remedy}");
         holds.RemoveAll(hold => id is null ? hold.UntilMs is null : hold.Id == id);
-        holds.RemoveAll(hold => isForced && hold.Import is not null);
+        holds.RemoveAll(hold => isForced && hold.UntilMs == PauseHold.UntilImported);
     }, cancellationToken);
 
     private static PauseHold Find(string name, List<PauseHold> holds, long id) =>
         holds.Find(hold => hold.Id == id) ?? throw AdminException.Conflict($"the pause {id} of {name} has ended");
+
+    private async Task<PauseView> PauseAsync(
+        string name, PauseRequest request, string? file, CancellationToken cancellationToken)
+    {
+        if (request.ForMs is < 1 or > MaxMs)
+            throw AdminException.BadRequest($"forMs is {request.ForMs}; it must be 1 to {MaxMs}");
+        var untilMs = services.Time.GetUtcNow().ToUnixTimeMilliseconds() + request.ForMs;
+        PauseHold hold = null!;
+        await UpdateAsync(name, holds =>
+        {
+            var named = request.Id is { } id ? Find(name, holds, id) : null;
+            var replaced = untilMs is null ? holds.Find(other => other.UntilMs is null) : null;
+            var keepsWrites = named is null && replaced is { Writes: true };
+            hold = named is { UntilMs: PauseHold.UntilImported } ? named
+                : named is not null && named != replaced ? named with { UntilMs = untilMs }
+                : new(services.Mirror.Current.Revision.Value, request.Writes || keepsWrites, untilMs, file);
+            holds.RemoveAll(other => other.Id == hold.Id || (other.UntilMs is null && untilMs is null));
+            if (file is not null)
+                holds.RemoveAll(other => other.Import == file && other.UntilMs != PauseHold.UntilImported);
+            if (holds.Count >= MaxHolds)
+                throw AdminException.Conflict($"{name} has {MaxHolds} pauses already: wait until one has ended");
+            holds.Add(hold);
+        }, cancellationToken).ConfigureAwait(false);
+        return Get(name, hold.Id);
+    }
+
+    private async Task<PauseView> HoldAsync(string name, long id, string file, CancellationToken cancellationToken)
+    {
+        await UpdateAsync(name, holds =>
+        {
+            var kept = Find(name, holds, id) with { UntilMs = PauseHold.UntilImported, Import = file };
+            holds.RemoveAll(other => other.Id == id || other.Import == file);
+            holds.Add(kept);
+        }, cancellationToken).ConfigureAwait(false);
+        return Get(name, id);
+    }
 
     private Task<NamespaceView> UpdateAsync(
         string name, Action<List<PauseHold>> change, CancellationToken cancellationToken) => namespaces.UpdateAsync(

@@ -16,9 +16,9 @@ internal sealed class PauseEndpoints(PauseAdmin pauses)
         group.MapPost("", async (string ns, string? import, HttpContext context) =>
             {
                 var request = await ReadAsync(context, ValueJson.Default.PauseRequest).ConfigureAwait(false);
-                var pausing = import is not null && request.Id is { } id
-                    ? pauses.HoldForImportAsync(ns, id, import, context.RequestAborted)
-                    : pauses.PauseAsync(ns, request, context.RequestAborted);
+                var pausing = import is null
+                    ? pauses.PauseAsync(ns, request, context.RequestAborted)
+                    : pauses.PauseForImportAsync(ns, request, import, context.RequestAborted);
                 var view = await pausing.ConfigureAwait(false);
                 return Results.Json(view, ValueJson.Default.PauseView);
             })

@@ -66,9 +66,11 @@ public sealed class StoreRecoveryTests : IDisposable
         });
 
         StoreRecovery.Restore(Kept, Options(Target));
-        StoreRecovery.Restore(Kept, Options($"{Target}-again"));
+        InitialMember[] members = [new("n1", ["http://h:1"]), new("n2", ["http://h:2"])];
+        foreach (var member in members)
+            StoreRecovery.Restore(Kept, Options($"{Target}-{member.Name}") with { Name = member.Name, InitialCluster = members });
 
-        SnapshotIn($"{Target}-again").ShouldBe(SnapshotIn(Target));
+        SnapshotIn($"{Target}-n1").ShouldBe(SnapshotIn($"{Target}-n2"));
         await using var store = EmbeddedStore.Open(Options(Target));
         await using var channel = store.Connect();
         (await GetAsync(channel, "/p/services/game/one")).ShouldBeNull();

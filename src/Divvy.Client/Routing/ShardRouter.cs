@@ -307,7 +307,8 @@ public sealed class ShardRouter : IAsyncDisposable
                 PassLimits(before.Find(new ShardId(route.Shard))?.Address, route.Owner?.Address);
             var change = RoutingMessages.ToChange(update);
             Update(current => (isOfLostHistory ? RoutingTable.Empty : current).Apply(change));
-            (isOfLostHistory, StoreLoss) = (false, null);
+            isOfLostHistory = false;
+            StoreLoss = null;
             foreach (var address in RoutingMessages.LostOwners(update, before))
                 lanes.GetValueOrDefault(address)?.Abandon();
             if (update.Snapshot)

@@ -127,7 +127,8 @@ internal sealed partial class StreamWatcher(
 
     private IReadOnlyList<StreamLease> ReportLosses(StreamIdentity stream, StreamLook look)
     {
-        var history = histories[stream] = histories.GetValueOrDefault(stream, LeaseHistory.Empty).After(look);
+        var history = histories.GetValueOrDefault(stream, LeaseHistory.Empty).After(look);
+        histories[stream] = history;
         if (history.Lost.Count > 0)
             LogLost(history.Lost.Count, application, stream.Name);
         if (history.Older > 0)

@@ -141,7 +141,8 @@ internal sealed class MemberLoop(
             : $"its peers have formed two clusters: it and {twin.Name} at {twin.Address} have removed each other";
         if (found is not null && conflict is null)
             world.Logger.TwoClusters(config.Name, found);
-        server.Coordination.AdminServices.Conflict = conflict = found;
+        conflict = found;
+        server.Coordination.AdminServices.Conflict = found;
     }
 
     private void RejectClone(List<NodeAnswer> answers)

@@ -146,7 +146,10 @@ internal sealed class SessionStream(
             ShapeRejection = options.Store?.ShapeReport ?? "",
         };
         if (directory.IsDurable && options.Store?.IsInServers == true)
-            (register.ValuesCluster, register.KnownEventFloor) = (directory.Cluster ?? "", directory.EventFloor);
+        {
+            register.ValuesCluster = directory.Cluster ?? "";
+            register.KnownEventFloor = directory.EventFloor;
+        }
         foreach (var (name, value) in options.Labels)
             register.Labels[name] = value;
         return register;

@@ -307,7 +307,8 @@ internal sealed partial class DatabaseGuard(
             eras = [next.Era, .. eras.Take(MaxKnownEras - 1)];
         if (tenancy != next)
             LogHeld(logger, host.Namespace, name, row.Epoch);
-        (own, held) = (seen, row);
+        own = seen;
+        held = row;
         tenancy = next;
         var warning = row.HasLostWrites
             ? "It has lost acknowledged writes, as in a failover to an asynchronous replica. See"

@@ -17,6 +17,9 @@ internal static partial class Allowances
     /// <summary>Recorder: within this virtual time, a healthy cluster stores a turn and acts on it.</summary>
     public static readonly TimeSpan Slack = TimeSpan.FromSeconds(2);
 
+    /// <summary>E12: how long a request keeps its record without a renewal.</summary>
+    private static readonly TimeSpan RequestLease = TimeSpan.FromSeconds(6);
+
     /// <summary>EntityOptions.TurnTimeout: a method is cancelled after this time.</summary>
     public static readonly TimeSpan TurnTimeout = TimeSpan.FromSeconds(20);
 
@@ -323,7 +326,8 @@ internal static partial class Allowances
     /// <summary>E4: the same holds if a slow move of a request's record delays its end, until a repeat takes over. That move can
     /// have begun while it ran, and have kept it from renewing its lease.</summary>
     public static bool WasTakenOverAtItsEnd(this History history, Run earlier, Run later) =>
-        earlier.Role == Role.Request && later.Began > earlier.Began + Slack
+        earlier.Role == Role.Request
+        && (later.Began > earlier.Ended + Slack || later.Began > earlier.Began + RequestLease)
         && history.Responses.Any(one => one.Path == earlier.Cause && one.Sent <= earlier.Began && one.At > later.Began);
 
     /// <summary>E32: a reply is replayed if a call has begun after it that is not known to have changed nothing.</summary>

@@ -18,7 +18,7 @@ def publish_new(name, files, source_feed=None, packages=("Divvy.Sdk",)):
 
 def publish_version(is_release):
     root, suffix = (release_sources(), f"@{RELEASE}") if is_release else (ROOT, "")
-    files = list((HERE / "entities").glob("*.cs"))
+    files = [*(HERE / "entities").glob("*.cs"), HERE / "entities" / ("release" if is_release else "current") / "Additions.cs"]
     publish_new(f"divvy{suffix}", [root / "samples/Scores/Program.cs"], feed(is_release))
     publish_new(f"entities{suffix}", files, feed(is_release))
     publish_new(f"postgres{suffix}", files, feed(is_release), ("Divvy.Sdk", "Divvy.PostgreSql"))

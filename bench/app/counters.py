@@ -56,12 +56,14 @@ class Counters(Cluster):
         with concurrent.futures.ThreadPoolExecutor() as pool:
             list(pool.map(self.time_start, range(self.size)))
 
-    def load(self, seconds, key="math.random(1000)", connections=64, is_keyed=False):
-        """Returns the successful requests per second, and fails if more than one in a thousand are not."""
+    def load(self, seconds, key="math.random(1000)", connections=64, route="score"):
+        """Returns the successful requests per second, and fails if more than one in a thousand are not. The routes "keyed" and
+        "at" get a new idempotency key each time. "at" has entities of its own, as it has where no other endpoint calls its method."""
         script = pathlib.Path(self.directory, "load.lua")
-        route, headers = ("keyed", "{['Idempotency-Key'] = %r .. part .. '-' .. made}" % f"{time.time_ns()}-") if is_keyed else ("score", "nil")
+        headers = "nil" if route == "score" else "{['Idempotency-Key'] = %r .. part .. '-' .. made}" % f"{time.time_ns()}-"
+        prefix = "keeper" if route == "at" else "player"
         script.write_text("made = 0\nfunction init(args) part = args[1] end\nfunction request() made = made + 1\n"
-                          f"return wrk.format('POST', '/players/player-' .. {key} .. '/{route}', {headers}, '') end\n")
+                          f"return wrk.format('POST', '/players/{prefix}-' .. {key} .. '/{route}', {headers}, '') end\n")
         loads = [subprocess.Popen(
             ["wrk", "-t1", f"-c{(connections + number) // self.size}", f"-d{seconds}s", "--timeout", "10s", "-s", script,
              f"http://127.0.0.1:{self.nodes[number].port}", "--", f"{time.time_ns() % 9973}-{number}"], stdout=subprocess.PIPE, text=True)

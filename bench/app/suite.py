@@ -8,9 +8,11 @@ start     from process start to the first response, with a new data directory an
 http      64 connections to three processes in equal parts, 1,000 keys: the first 10 s, warm, the cost of a request, and
           the latency at 500 requests a second. "divvy" uses RequireShard and ShardStore, "entities" an entity.
 keyed     the same load on an entity, with a new Idempotency-Key in each request and without, beside Orleans without one.
-          "postgres" is the application "entities" with its values in PostgreSQL.
+          Keys are kept in records and at the entity, and expire after 30 s. "postgres" is the application "entities" on PostgreSQL.
 cold      the first 10 s of "http" on PostgreSQL
-records   memory of a node with the default limits for RECORDS (3,600,000) keyed requests, and the time of its restart
+records   memory of a node with the default limits for RECORDS (3,600,000) keyed requests, and the time of its restart.
+          With ROUTE=at, they keep their keys at the entities.
+waits     WAITERS (10,000) requests wait for an outcome beside other calls, through a rolling deployment and a kill
 transfers an entity changes its state and sends a message to another
 size      the application's assemblies
 rest      processor time and memory of a node of three, a minute after its start, beside an idle silo
@@ -27,9 +29,12 @@ from harness.builds import APPS, RELEASE, name_versions
 from harness.comparing import report, report_ratio, report_turns
 from harness.network import now
 from harness.processes import wait_until_idle
+from waits import waits
 
 KEYS = int(os.environ.get("KEYS", 1_000_000))
 RECORDS = int(os.environ.get("RECORDS", 3_600_000))
+ROUTES = {"score": "", "keyed": " with a key", "at": " with a key at the entity"}
+SHORT_RETENTION = "--Divvy:Entities:IdempotencyRetention=00:00:30"
 
 
 def start(system):
@@ -67,24 +72,25 @@ def keyed(rounds=5, *systems):
     with contextlib.ExitStack() as stack:
         loads = {}
         for system in name_versions(systems or ["entities", "entities@", "postgres", "postgres@", "orleans"]):
-            cluster = stack.enter_context(Counters(system, 3))
+            cluster = stack.enter_context(Counters(system, 3, [] if system == "orleans" else [SHORT_RETENTION]))
             cluster.start_all()
-            kinds = [False] if system == "orleans" else [True, False]
-            report(f"{system}{' with a key' * kinds[0]}: first 10 s, /s", [cluster.load(10, is_keyed=kinds[0])])
-            warm_up(cluster, lambda seconds: [cluster.load(seconds, is_keyed=kind) for kind in kinds])
-            loads |= {system + " with a key" * kind: (cluster, kind) for kind in kinds}
+            routes = ["score"] if system == "orleans" else ["keyed", "score"] if "@" in system else ["at", "keyed", "score"]
+            report(f"{system}{ROUTES[routes[0]]}: first 10 s, /s", [cluster.load(10, route=routes[0])])
+            warm_up(cluster, lambda seconds: [cluster.load(seconds, route=route) for route in routes])
+            loads |= {system + ROUTES[route]: (cluster, route) for route in routes}
 
         def measure(name):
-            cluster, is_keyed = loads[name]
-            made, costs = cluster.counted(lambda: 4 * cluster.load(4, is_keyed=is_keyed))
+            cluster, route = loads[name]
+            made, costs = cluster.counted(lambda: 4 * cluster.load(4, route=route))
             wait_until_idle(cluster.processes, 20)
-            return {"warm, /s": made / 4, **costs, **({} if is_keyed else measure_latency(cluster, 2))}
+            return {"warm, /s": made / 4, **costs, **(measure_latency(cluster, 2) if route == "score" else {})}
 
         results = report_turns(measure, list(loads), rounds)
     rates = {name: [one["warm, /s"] for one in found] for name, found in results.items()}
     for name in [one for one in rates if "@" not in one and one != "orleans"]:
         system, space, kind = name.partition(" ")
-        for reference in filter(rates.get, [f"{system}@{RELEASE}{space}{kind}", "orleans"]):
+        former = f"{system}@{RELEASE}{space}{kind.removesuffix(' at the entity')}"
+        for reference in filter(rates.get, [former, "orleans", *([system] if kind else [])]):
             report_ratio(f"{name} against {reference}", list(zip(rates[reference], rates[name])))
 
 
@@ -101,7 +107,7 @@ def records(system):
         began, made, sizes = now(), 0, []
         for wanted in RECORDS // 10, RECORDS:
             while made < wanted:
-                made += 10 * cluster.load(10, connections=512, is_keyed=True)
+                made += 10 * cluster.load(10, connections=512, route=os.environ.get("ROUTE", "keyed"))
             # Meanwhile, the node releases the end of its log, and forgets which keys it has written lately.
             time.sleep(65)
             sizes.append((made, cluster.post(0, "/heap")))
@@ -211,7 +217,7 @@ def size(system):
 
 ROWS = {"start": (start, "divvy divvy@ empty"), "http": (requests, "entities entities@ divvy divvy@ orleans"),
         "cold": (cold, "postgres postgres@"), "records": (records, "entities postgres"),
-        "transfers": (transfers, "entities entities@"),
+        "waits": (functools.partial(waits, warm_up=warm_up), "entities"), "transfers": (transfers, "entities entities@"),
         "rest": (rest, "divvy divvy@ orleans"), "keys": (keys, "divvy divvy@"), "timers": (timers, "entities"),
         "demand": (demand, "entities entities@"), "size": (size, "divvy divvy@")}
 

@@ -2,7 +2,7 @@ var builder = WebApplication.CreateBuilder(args);
 builder.AddShardNode("bank").Services.AddEntity<Account>();
 var app = builder.Build();
 
-var accounts = app.MapGroup("/accounts/{id}").WithIdempotencyKey();
+var accounts = app.MapGroup("/accounts/{id}").WithIdempotencyKeyAt<Account>("id");
 accounts.MapGet("/", (string id, EntityClient entities) => entities.Get<Account>(id).BalanceAsync());
 accounts.MapPost("/deposit", (string id, uint amount, EntityClient entities) =>
     entities.Get<Account>(id).DepositAsync(amount));

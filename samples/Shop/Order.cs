@@ -35,4 +35,7 @@ public sealed class Order : Entity<OrderState>
 
     [ReadOnly]
     public OrderState Show() => State;
+
+    [Awaitable]
+    public OrderState? Outcome() => State.Status is OrderStatus.Paid or OrderStatus.Failed ? State : null;
 }

@@ -28,14 +28,16 @@ app.MapPost("/carts/{customer}/checkout", async (string customer, string card, E
     try
     {
         var order = await entities.Get<Cart>(customer).CheckoutAsync(card);
-        return Results.Accepted($"/orders/{order}", order);
+        return Results.Accepted($"/orders/{order}/outcome", order);
     }
     catch (EmptyCartException)
     {
         return Results.Conflict("The cart is empty.");
     }
-}).WithIdempotencyKey();
+}).WithIdempotencyKeyAt<Cart>("customer");
 app.MapGet("/orders/{id}", (string id, EntityClient entities) => entities.Get<Order>(id).ShowAsync());
+app.MapGet("/orders/{id}/outcome", async (string id, EntityClient entities, CancellationToken aborted) =>
+    await entities.Get<Order>(id).WaitForOutcomeAsync(TimeSpan.FromSeconds(20), aborted) is { } order ? Results.Ok(order) : Results.Accepted());
 app.MapPut("/subscriptions/{customer}", (string customer, string card, EntityClient entities) =>
     entities.Get<Subscription>(customer).StartAsync(card));
 app.MapGet("/subscriptions/{customer}", (string customer, EntityClient entities) =>

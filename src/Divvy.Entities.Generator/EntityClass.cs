@@ -127,7 +127,11 @@ internal sealed class EntityClass
 
     public static bool IsReadOnly(IMethodSymbol method) =>
         Declarations(method).SelectMany(one => one.GetAttributes())
-            .Any(attribute => Is(attribute.AttributeClass, Library, "ReadOnlyAttribute"));
+            .Any(attribute => Is(attribute.AttributeClass, Library, "ReadOnlyAttribute", "AwaitableAttribute"));
+
+    public static bool IsAwaitable(IMethodSymbol method) =>
+        Declarations(method).SelectMany(one => one.GetAttributes())
+            .Any(attribute => Is(attribute.AttributeClass, Library, "AwaitableAttribute"));
 
     /// <summary>The method, those that it overrides, and those of contracts that they implement.</summary>
     public static IEnumerable<IMethodSymbol> Declarations(IMethodSymbol method) =>

@@ -36,6 +36,9 @@ internal static class EntityRules
     private static readonly DiagnosticDescriptor invalidTrait =
         Rule("DIVVY010", "The type of the keys or the expiry is invalid", "'{0}' {1}");
 
+    private static readonly DiagnosticDescriptor invalidWait =
+        Rule("DIVVY017", "The method cannot be awaitable", "'{0}' cannot be [Awaitable], because {1}");
+
     public static IEnumerable<Diagnostic> Check(EntityClass entity, StateUse uses)
     {
         var type = entity.Type;
@@ -50,6 +53,8 @@ internal static class EntityRules
                 yield return Report(unsupportedMethod, method, wrong);
             if (NameProblemOf(entity, method) is { } clash)
                 yield return Report(invalidName, method, clash);
+            if (EntityClass.IsAwaitable(method) && WaitProblemOf(entity, method) is { } obstacle)
+                yield return Report(invalidWait, method, obstacle);
             foreach (var mistake in new FailureDeclaration(entity, method).Problems)
                 yield return Report(invalidFailures, method, mistake);
         }
@@ -158,6 +163,20 @@ internal static class EntityRules
             return "is overloaded, but a call names only the method: rename it, or give it its own [EntityName]";
         var alike = entity.Methods.Count(other => EntityClass.StemOf(other) == stem && TakeSame(method, other));
         return alike > 1 ? "differs from another method only by Async, its services or its token: rename it" : null;
+    }
+
+    private static string? WaitProblemOf(EntityClass entity, IMethodSymbol method)
+    {
+        if (entity.IsEffect)
+            return "it belongs to an effect: handle its result in the entity, and wait for that";
+        var result = EntityClass.ResultOf(method);
+        var isNullable = result is { IsValueType: false, NullableAnnotation: not NullableAnnotation.NotAnnotated }
+            or { OriginalDefinition.SpecialType: SpecialType.System_Nullable_T };
+        if (!isNullable)
+            return "its result is not nullable: return null until there is an outcome";
+        var stem = EntitySource.WaitPrefix + EntityClass.StemOf(method);
+        var isTaken = stem == "WaitForProjections" || entity.Methods.Exists(other => EntityClass.StemOf(other) == stem);
+        return isTaken ? $"a method named {stem}Async exists already: rename it" : null;
     }
 
     private static bool TakeSame(IMethodSymbol one, IMethodSymbol other) =>

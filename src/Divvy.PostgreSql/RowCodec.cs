@@ -35,7 +35,7 @@ internal static class RowCodec
     /// <summary>The column <c>key</c> of a value. Pages have another one than the other values of their key, so that
     /// the index finds those without passing the pages, in any collation.</summary>
     public static string KeyColumnOf(StateKey value) =>
-        Bookkeeping.IsPage(value.Name) ? Escape(value.Key) + PageSuffix : Escape(value.Key);
+        Bookkeeping.IsLoadedAlone(value.Name) ? Escape(value.Key) + PageSuffix : Escape(value.Key);
 
     public static string KeyOfColumn(string column) =>
         Unescape(column.EndsWith(PageSuffix, StringComparison.Ordinal) ? column[..^PageSuffix.Length] : column);

@@ -10,6 +10,10 @@ internal static class Bookkeeping
     /// <summary>Begins the names of the pages of collections.</summary>
     public const string PagePrefix = $"{Prefix}/page:";
 
+    /// <summary>Begins the names of the receipts of idempotency keys. Earlier versions take those for pages, so they
+    /// store them in the same rows, and do not load them with their key.</summary>
+    public const string KeyReceiptPrefix = $"{PagePrefix}~";
+
     /// <summary><see cref="IsWork"/> as a regular expression, for the index of an engine. Databases have stored it.
     /// </summary>
     public const string WorkPattern = "^~divvy/[^/]*/(out/|effect:|parked/|bundle:$)";
@@ -17,10 +21,14 @@ internal static class Bookkeeping
     /// <summary>Whether a name is reserved.</summary>
     public static bool Includes(string name) => ValueKinds.Of(name) != ValueKind.Application;
 
-    /// <summary>Whether a value is a page of a collection. It is not loaded with its key, but only when it is used.
-    /// </summary>
-    public static bool IsPage(string name) =>
+    /// <summary>Whether a value is not loaded with its key, but only when it is used.</summary>
+    public static bool IsLoadedAlone(string name) =>
         name.StartsWith(PagePrefix, StringComparison.Ordinal) && name.IndexOf('/', PagePrefix.Length) < 0;
+
+    /// <summary>Whether a value is a page of a collection.</summary>
+    public static bool IsPage(string name) => IsLoadedAlone(name) && !IsKeyReceipt(name);
+
+    public static bool IsKeyReceipt(string name) => name.StartsWith(KeyReceiptPrefix, StringComparison.Ordinal);
 
     /// <summary>Whether a value is unfinished work that operators count (<see cref="WorkItem"/>).</summary>
     public static bool IsWork(string name)

@@ -98,4 +98,7 @@ internal enum ValueKind : byte
     /// <summary>A <c>BegunTurn</c> without a rest, which is due if the turn does not end, and the parts of a large one.
     /// </summary>
     Begun,
+
+    /// <summary>A compact <c>Receipt</c> for each idempotency key. Its name has the type after the kind.</summary>
+    KeyReceipt,
 }

@@ -41,6 +41,7 @@ internal static class ValueKinds
         ValueKind.Cleanup => "cleanup:",
         ValueKind.Page => "page:",
         ValueKind.Begun => "begun:",
+        ValueKind.KeyReceipt => "page:~",
         _ => throw new ArgumentOutOfRangeException(nameof(kind)),
     };
 
@@ -50,6 +51,8 @@ internal static class ValueKinds
     {
         if (!name.StartsWith(Bookkeeping.Prefix, StringComparison.Ordinal))
             return ValueKind.Application;
+        if (Bookkeeping.IsKeyReceipt(name))
+            return ValueKind.KeyReceipt;
         var typeEnd = name.IndexOf('/', Bookkeeping.Prefix.Length);
         if (typeEnd < 0)
             return ValueKind.Application;

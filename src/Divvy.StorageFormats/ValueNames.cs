@@ -27,8 +27,9 @@ internal static class ValueNames
     public static bool IsName(string name) => name.Length is > 0 and <= MaxNameLength
         && name.All(letter => char.IsLetterOrDigit(letter) || letter is '.' or '-' or '_');
 
-    public static string Of(string type, ValueKind kind, string rest = "") =>
-        string.Concat(Bookkeeping.Prefix, type, "/", ValueKinds.WordOf(kind), rest);
+    public static string Of(string type, ValueKind kind, string rest = "") => kind == ValueKind.KeyReceipt
+        ? string.Concat(Bookkeeping.KeyReceiptPrefix, type, ".", rest)
+        : string.Concat(Bookkeeping.Prefix, type, "/", ValueKinds.WordOf(kind), rest);
 
     /// <summary>Null: it is a state, or a value of the application.</summary>
     public static (string Type, ValueKind Kind, string Tail)? Parse(string name)
@@ -36,6 +37,13 @@ internal static class ValueNames
         var kind = ValueKinds.Of(name);
         if (kind == ValueKind.Application)
             return null;
+        if (kind == ValueKind.KeyReceipt)
+        {
+            var path = name[Bookkeeping.KeyReceiptPrefix.Length..];
+            var dot = path.LastIndexOf('.');
+            return (path[..Math.Max(0, dot)], kind, path[(dot + 1)..]);
+        }
+
         var typeEnd = name.IndexOf('/', Bookkeeping.Prefix.Length);
         return (name[Bookkeeping.Prefix.Length..typeEnd], kind, name[(typeEnd + 1 + ValueKinds.WordOf(kind).Length)..]);
     }

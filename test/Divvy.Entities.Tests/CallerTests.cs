@@ -89,6 +89,26 @@ public sealed class CallerTests
         (await PostAsync(world, "/pay", first)).ShouldBe("200 1");
     }
 
+    [Theory]
+    [InlineData("/user", "Login: sub=ann,plan=a", "Login: sub=ann,plan=b;X-Unknown: 1", "^200 1$")]
+    [InlineData("/user", "Login: sub=ann", "Login: sub=bob", "^200 2$")]
+    [InlineData("/user", "Login: sub=ann", "Login: sub=ann;X-Tenant-Id: b", "^200 2$")]
+    [InlineData("/user", "Login: sub=ann", "X-Api-Key: a", "^500 .*needs a login")]
+    [InlineData("/user", "Login: sub=ann;Host: a.example.com", "Login: sub=ann;Host: b.example.com", "^422 .*another domain")]
+    [InlineData("/pay", "Base: /a", "Base: /b", "^422 .*path base")]
+    [InlineData("/declared", "Base: /a", "X-Other: 1", "^422 .*path base")]
+    [InlineData("/declared", "Host: a.example.com", "Host: b.example.com", "^200 1$")]
+    [InlineData("/declared", "X-Other: 1", "Login: sub=ann", "^422 .*another signed-in user")]
+    [InlineData("/null", "Login: uid=ann", "Login: uid=bob", "^422 .*another signed-in user")]
+    [InlineData("/null", "Login: uid=ann", "Login: uid=ann,exp=2", "^200 1$")]
+    public async Task SecondRequest_NeverGetsTheResponseOfAnotherUserOrAddress(string path, string first, string second, string expected)
+    {
+        await using var world = await StartAsync();
+        (await PostAsync(world, path, first.Split(';'))).ShouldBe("200 1");
+
+        (await PostAsync(world, path, second.Split(';'))).ShouldMatch(expected);
+    }
+
     [Fact]
     public async Task Key_OfTwoCallersForDifferentRequests_ServesBoth_AlsoAfterTheFirstHasExpired()
     {
@@ -212,6 +232,8 @@ public sealed class CallerTests
         routes.MapPost("/declared", pay).WithIdempotencyKey(_ => "all").ExcludeFromDescription();
         routes.MapPost("/declared/{key}", (string key, ShardStore store) => store.UpdateAsync<int>(key, count => count + 1))
             .RequireShard("key").WithIdempotencyKey(_ => "all").ExcludeFromDescription();
+        routes.MapPost("/user", pay).WithIdempotencyKey(IdempotencyScopes.SignedInUser).ExcludeFromDescription();
+        routes.MapPost("/null", pay).WithIdempotencyKey(_ => null).ExcludeFromDescription();
         routes.MapMethods("/required", ["GET", "POST"], pay).RequireIdempotencyKey();
         routes.MapPost("/bound", ([Microsoft.AspNetCore.Mvc.FromHeader(Name = "Idempotency-Key")] string? key) => key).RequireIdempotencyKey();
         routes.MapControllers().RequireIdempotencyKey();

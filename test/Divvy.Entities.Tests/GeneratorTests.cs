@@ -65,6 +65,10 @@ public sealed class GeneratorTests
     [InlineData("DIVVY009", "lacks ReadOnlyAttribute", "public interface IA : IEntityContract { [ReadOnly] void M(); } public abstract class B : Entity { public void M() { } } public class A : B, IA { }")]
     [InlineData("DIVVY010", "use Guid, long or int", "[EntityKey<double>] public class A : Entity { }")]
     [InlineData("DIVVY010", "is not a duration", "[ExpiresAfter(\"30 days\")] public class A : Entity { }")]
+    [InlineData("DIVVY017", "not nullable", "public class A : Entity { [Awaitable] public int M() => 1; }")]
+    [InlineData("DIVVY017", "not nullable", "public class A : Entity { [Awaitable] public Task M() => null!; }")]
+    [InlineData("DIVVY017", "WaitForMAsync exists", "public class A : Entity { [Awaitable] public int? M() => 1; public void WaitForM() { } }")]
+    [InlineData("DIVVY017", "belongs to an effect", "public class A : Effect { [Awaitable] public int? M() => 1; }")]
     public void Mistake_IsADiagnostic(string id, string text, string source) =>
         Compile(source).Select(one => $"{one.Id}: {one.GetMessage()}").Distinct().ShouldAllBe(one => one.StartsWith(id, StringComparison.Ordinal) && one.Contains(text));
 

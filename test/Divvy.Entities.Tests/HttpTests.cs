@@ -33,18 +33,19 @@ public sealed class HttpTests
     }
 
     [Fact]
-    public async Task Endpoint_RepeatedWhileItRuns_Gets409_AndThenTheFirstResponse()
+    public async Task Endpoint_RepeatedWhileItRuns_WaitsForTheFirstResponse_AndGets409AfterTheCallTimeout()
     {
-        await using var world = await StartAsync();
+        await using var world = await StartAsync(options => (options.CallTimeout, options.TurnTimeout) = (TimeSpan.FromSeconds(3), TimeSpan.FromSeconds(1)));
         var held = world.Script.Hold("written");
         var first = PostAsync(world, "/plain/a?amount=5", "one");
         await world.EnteredAsync("written");
 
         (await PostAsync(world, "/plain/a?amount=5", "one")).ShouldMatch("^409 .*still running");
+        var repeat = PostAsync(world, "/plain/a?amount=5", "one");
+        (await PostAsync(world, "/plain/a?amount=6", "one")).ShouldStartWith("422");
         held.SetResult();
 
-        (await first).ShouldBe("200 5");
-        (await PostAsync(world, "/plain/a?amount=5", "one")).ShouldBe("200 5");
+        (await Task.WhenAll(first, repeat)).ShouldBe(["200 5", "200 5"]);
     }
 
     [Theory]
@@ -102,7 +103,8 @@ public sealed class HttpTests
         (await PostAsync(world, $"/carts/{new string('k', 1025)}/x", "")).ShouldStartWith("413");
     }
 
-    private static Task<World> StartAsync() => World.StartAsync(more: services => services.AddSingleton<IStartupFilter, Endpoints>());
+    private static Task<World> StartAsync(Action<EntityOptions>? options = null) =>
+        World.StartAsync(options: options, more: services => services.AddSingleton<IStartupFilter, Endpoints>());
 
     private static async Task<string> PostAsync(World world, string path, string key, string user = "ann")
     {

@@ -266,7 +266,7 @@ public sealed class RequestTests
         for (var request = 0; request < 40; request++)
             (await Web.PostAsync(world.Cluster.Instances[0], path, $"key-{request}")).ShouldBe($"200 {request + 1}");
 
-        (await world.ValuesAsync("hot", ValueKind.Once, type)).ShouldBeEmpty();
+        (await world.ValuesAsync("hot", ValueKind.Once, type)).Keys.ShouldBe(type is "" ? [] : ["~request-Append"]);
         (await world.ValuesAsync("hot", ValueKind.Slot)).Count.ShouldBeLessThanOrEqualTo(1);
     }
 
@@ -288,9 +288,9 @@ public sealed class RequestTests
         await world.Cluster.OwnerOf(record).CrashAsync();
         await Web.PostAsync(world.Cluster.Instances[0], "/append/k?item=x", "key-0");
         var shard = (EntityShard)world.ShardsOf(record).Require(Core.Keys.KeyHash.Of(record)).Worker!;
-        await Eventually.Until(() => !shard.Records.HasRoom, "the count of the stored records");
+        await Eventually.Until(() => shard.KeySpace.RejectRecord() is not null, "the count of the stored records");
         await world.AdvanceAsync(TimeSpan.FromMinutes(61));
-        shard.Records.HasRoom.ShouldBeTrue();
+        shard.KeySpace.RejectRecord().ShouldBeNull();
     }
 
     [Fact]
@@ -299,6 +299,8 @@ public sealed class RequestTests
         await using var world = await StartAsync();
         var call = new Call { Invocation = new() { Method = "Append", Arguments = { ByteString.CopyFromUtf8("\"x\"") } }, Page = "older", Number = 1 };
         call.Once = new() { Name = ValueNames.Digest("0/19/LOCAL AUTHORITY ann/one") };
+        // The transport states the current protocol.
+        world.Cluster.OwnerOf("k").Services.GetRequiredKeyedService<EntityTransport>(World.Space).OlderInstances.Observe(protocol: 0);
         await world.ClientFor("k").Transport.SendAsync("k", new() { Type = nameof(Probe), Call = call }, default);
 
         (await PostAsync(world, "/append/k?item=x", "Login: sub=ann")).ShouldBe("200 1");

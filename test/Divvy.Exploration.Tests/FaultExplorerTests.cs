@@ -16,6 +16,22 @@ public sealed class FaultExplorerTests
         result.MissedFaults.ShouldBe(0);
     }
 
+    [Fact]
+    public async Task Request_ThatWaitsForItsOutcome_GetsItThroughEveryFault()
+    {
+        var result = await FaultExplorer.RunAsync(async run =>
+        {
+            var outside = await run.StartTheaterAsync();
+            var status = await run.PostAsync("/bookings/one", new BookingState { Address = "ann@example.com", Seats = 2 });
+            await run.SettleAsync();
+            (status, outside.Charged).ShouldBeOneOf(("paid", 200), ("failed", 0));
+        });
+
+        result.Runs.ShouldContain("timeout Providers.Charge#1");
+        result.Runs.ShouldContain("crash-after Booking.Place#1");
+        result.MissedFaults.ShouldBe(0);
+    }
+
     [Theory]
     [InlineData("crash-before", false)]
     [InlineData("crash-after", true)]

@@ -39,6 +39,9 @@ public sealed class Booking(Outside outside, ConcurrentDictionary<string, string
     [ReadOnly]
     public string Status() => State.Status;
 
+    [Awaitable]
+    public string? Outcome() => State.Status is "paid" or "failed" ? State.Status : null;
+
     private ConcurrentDictionary<string, string>? FindAddresses()
     {
         if (outside.Has(Mistake.StateInStaticField))

@@ -23,6 +23,12 @@ app.MapPost("/bookings", async (BookingState wish, EntityClient entities) =>
     return $"{id}";
 }).WithIdempotencyKey();
 
+app.MapPost("/bookings/{id}", async (string id, BookingState wish, EntityClient entities) =>
+{
+    await entities.Get<Booking>(id).PlaceAsync(wish.Address, wish.Seats);
+    return await entities.Get<Booking>(id).WaitForOutcomeAsync(TimeSpan.FromHours(1));
+}).WithIdempotencyKeyAt<Booking>("id");
+
 var topUp = app.MapPost("/wallets/{id}", (string id, int cents, EntityClient entities) =>
 {
     var key = outside.Has(Mistake.ProviderInHandler) ? null : entities.RequestId; // ProviderInHandler

@@ -8,6 +8,8 @@ internal sealed class ClientInstructions(ProgramHost host, Execution execution)
 {
     public const string Gap = "gap";
 
+    public const string TimedOut = "timeout";
+
     public async Task<string?> ExecuteAsync(string path, Instruction one)
     {
         if (one.Op == Op.NewId)
@@ -16,6 +18,7 @@ internal sealed class ClientInstructions(ProgramHost host, Execution execution)
         await (one.Op switch
         {
             Op.Watch => WatchAsync(path, one, target),
+            Op.Await => AwaitAsync(path, one, target),
             Op.Sync => target.SyncAsync(),
             Op.Batch => target.DeliverAsync(new(path, 0, Instruction.TextOf(one.Body))),
             Op.Erase => target.EraseAsync(),
@@ -30,6 +33,23 @@ internal sealed class ClientInstructions(ProgramHost host, Execution execution)
     {
         await host.Client.RebuildProjectionAsync(projection);
         await host.Client.GetProjectionStatusAsync(projection);
+    }
+
+    /// <summary>Reports the first read, and then the outcome as another read, or else how the wait has ended.</summary>
+    private async Task AwaitAsync(string path, Instruction one, Target target)
+    {
+        var first = (await target.ReadAsync(padding: 0)).View;
+        execution.Observe(new(path, Op.Read, one.Name, $"{first.Head}") { View = first });
+        try
+        {
+            execution.Observe(await target.WaitAsync(first.Head, one.Duration) is { View: var later }
+                ? new(path, Op.Read, one.Name, $"{later.Head}") { View = later }
+                : new(path, one.Op, one.Name, TimedOut));
+        }
+        catch (EntityException failure)
+        {
+            execution.Observe(new(path, one.Op, one.Name, $"{failure.Failure}"));
+        }
     }
 
     /// <summary>Reports each event as its sequence number and its value, and each gap with where it ends.</summary>

@@ -20,6 +20,12 @@ internal sealed partial class Execution(ProgramHost host, RunStart start, RunTic
 
     public long Id => ticket.Run;
 
+    /// <summary>Its keyed call gets its key from the HTTP request that it runs for.</summary>
+    public bool HasKeyOfRequest { get; set; }
+
+    /// <summary>The run that has replied to its last call.</summary>
+    public long LastCallee { get; private set; }
+
     public static async Task<Execution> BeginAsync(ProgramHost host, RunStart start, CancellationToken token)
     {
         var report = start with { Node = host.Node, IsOfFormerRelease = ProgramHost.IsFormerRelease, Now = host.Time.GetUtcNow() };
@@ -149,7 +155,8 @@ internal sealed partial class Execution(ProgramHost host, RunStart start, RunTic
             LateBy = start.Job.LateBy ?? (hasEnded && start.Role != Role.Client ? host.Time.GetElapsedTime(endedAt) : null),
             Callers = start.Entity is "" ? [] : [.. start.Job.Callers, start.Entity],
         };
-        var callee = await (one.Op == Op.Keyed ? target.CallAsync(job, $"{one.Number}") : target.CallAsync(job));
+        var callee = await (one.Op == Op.Keyed && !HasKeyOfRequest ? target.CallAsync(job, $"{one.Number}") : target.CallAsync(job));
+        LastCallee = callee;
         return asked with { Result = $"{callee}" };
     }
 

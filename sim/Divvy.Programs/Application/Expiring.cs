@@ -10,7 +10,7 @@ public sealed class Expiring(ProgramHost host) : Interpreter(host)
 {
     internal static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(6);
 
-    internal static bool Has(string key) => key.StartsWith('x');
+    public static bool Has(string key) => key.StartsWith('x');
 
     private protected override void Arm(Instruction one, Job job) => ScheduleOf<Expiring>(one).Fire(job);
 }

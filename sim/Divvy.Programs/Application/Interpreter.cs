@@ -52,6 +52,12 @@ public abstract partial class Interpreter(ProgramHost host) : Entity<Interpreter
     [ReadOnly]
     public async Task<Reading> Read(int padding) => new(View() with { Items = await ScanAsync() }, new('.', padding));
 
+#if !FORMER_RELEASE
+    /// <summary>Has a result while the state is that of a later turn.</summary>
+    [Awaitable]
+    public async Task<Reading?> Later(long head) => State.Head > head ? await Read(padding: 0) : null;
+#endif
+
     /// <summary>Changes nothing, like a <c>TryTake</c> that finds no stock. The input only makes the call depend on earlier results.</summary>
     public Task<Reading> Peek(string input, int padding) => Read(padding);
 

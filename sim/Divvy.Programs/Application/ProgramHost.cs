@@ -35,6 +35,15 @@ public sealed class ProgramHost(EntityClient client, IOutside outside, TimeProvi
     /// <summary>Handles a request with an idempotency key. The response names the job and the run.</summary>
     public async Task<string> HandleAsync(Job job) => $"{job.Path} {await StartAsync(Role.Request, job)}";
 
+    /// <summary>Handles a request that has the key of its only call. The response names the job and the callee's run.</summary>
+    public async Task<string> HandleSingleCallAsync(Job job)
+    {
+        var execution = await Execution.BeginAsync(this, new(Role.Client, job, job.Path, job.Code), CancellationToken.None);
+        execution.HasKeyOfRequest = true;
+        await execution.RunAsync(new ClientInstructions(this, execution).ExecuteAsync);
+        return $"{job.Path} {execution.LastCallee}";
+    }
+
     private async Task<long> StartAsync(Role role, Job job)
     {
         Ambient.Value = job.Path;

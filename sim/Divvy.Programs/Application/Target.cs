@@ -22,6 +22,13 @@ internal readonly struct Target(EntityClient client, string key)
 
     public Task<Reading> PeekAsync(string input, int padding) => Expires ? AsExpiring.PeekAsync(input, padding) : AsLasting.PeekAsync(input, padding);
 
+#if FORMER_RELEASE
+    public Task<Reading?> WaitAsync(long head, TimeSpan timeout) => throw new NotSupportedException($"{key} cannot be waited for.");
+#else
+    public Task<Reading?> WaitAsync(long head, TimeSpan timeout) =>
+        Expires ? AsExpiring.WaitForLaterAsync(head, timeout) : AsLasting.WaitForLaterAsync(head, timeout);
+#endif
+
     public Task<bool> ExistsAsync() => Expires ? client.ExistsAsync(AsExpiring) : client.ExistsAsync(AsLasting);
 
     public Task<bool> IsListedAsync(int pageSize) => Expires ? IsListedAsync(AsExpiring, pageSize) : IsListedAsync(AsLasting, pageSize);

@@ -39,7 +39,8 @@ public static class Swarm
     {
         var random = RandomOf(seed, "steps");
         var lengthMs = Math.Max(1, (int)options.Length.TotalMilliseconds);
-        var enabled = random.Subset(Enum.GetValues<Op>().Where(op => options.IsSimulated || !op.NeedsSimulator()), random.Pick(0.5, 0.7, 1));
+        var drawn = Enum.GetValues<Op>().Where(op => op != Op.Await && (options.IsSimulated || !op.NeedsSimulator()));
+        var enabled = random.Subset(drawn, random.Pick(0.5, 0.7, 1));
         var excluded = options.HasFormerRelease ? beyondFormerRelease : [];
         enabled.RemoveAll(excluded.Contains);
         // What all groups favor makes a backlog of its kind, which unrelated entities then share.
@@ -60,6 +61,8 @@ public static class Swarm
         // Operators act most when something is wrong.
         var operations = DrawCommands(random, commands, options)
             .ConvertAll(step => faults.Count > 0 && random.Chance(0.3) ? step with { AtMs = random.Pick(faults).AtMs + random.Next(1000) } : step);
+        if (!options.HasFormerRelease)
+            AddKeysAndWaits(RandomOf(seed, "keys"), programs);
         List<Step> steps = [.. programs.Concat(faults).Concat(operations).OrderBy(step => step.AtMs)];
         if (enabled.Contains(Op.Later) && random.Chance(0.3))
         {
@@ -74,6 +77,22 @@ public static class Swarm
 
     /// <summary>The seed is hashed, because the sequences of neighboring seeds of <see cref="Random"/> are alike.</summary>
     private static Random RandomOf(ulong seed, string part) => new(BitConverter.ToInt32(SHA256.HashData(Encoding.UTF8.GetBytes($"{seed} {part}"))));
+
+    /// <summary>Sends some calls as the only call of a request, and has a client wait for the outcome of some.</summary>
+    private static void AddKeysAndWaits(Random random, List<Step> programs)
+    {
+        var requestShare = random.Pick(0, 0.1, 0.3);
+        var waitShare = random.Pick(0, 0.1, 0.3);
+        foreach (var (index, step) in programs.Index().Where(one => one.Item.Instruction is { Op: Op.Call or Op.Keyed, Times: 1 }).ToList())
+        {
+            var key = SingleCallRequests.FirstKey + random.Next(SingleCallRequests.Variants);
+            if (random.Chance(requestShare))
+                programs[index] = step with { Instruction = step.Instruction with { Op = Op.Keyed, Number = key } };
+            var wait = new Instruction(Op.Await, step.Instruction.Name, random.Pick(0, 1000, 8000, 8000, 30_000));
+            if (random.Chance(waitShare))
+                programs.Add(new(Math.Max(0, step.AtMs - random.Pick(0, 3, 300, 3000)), wait));
+        }
+    }
 
     private static string DrawNode(Random random) => $"n{random.Next(1, 4)}";
 

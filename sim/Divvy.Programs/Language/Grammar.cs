@@ -16,7 +16,7 @@ public static class Grammar
 
     /// <summary>The steps that are a client's program.</summary>
     public static IReadOnlyList<Op> Programs { get; } =
-        [Op.Call, Op.Keyed, Op.Read, Op.Exists, Op.List, Op.Together, Op.As, Op.Watch, Op.Sync, Op.Batch, Op.Request, Op.Record];
+        [Op.Call, Op.Keyed, Op.Read, Op.Exists, Op.List, Op.Together, Op.As, Op.Watch, Op.Await, Op.Sync, Op.Batch, Op.Request, Op.Record];
 
     /// <summary>The steps that are an operator's command.</summary>
     public static IReadOnlyList<Op> Commands { get; } = [Op.Rebuild, Op.Rewind, .. Between(Op.Retry, Op.Merge)];
@@ -59,7 +59,7 @@ public static class Grammar
     public static bool NeedsSimulator(this Op op) => op is Op.Migrate or Op.Later or >= Op.OneWay;
 
     public static bool NamesEntity(this Op op) =>
-        op is Op.Send or Op.Stray or (>= Op.Call and <= Op.List) or Op.Watch or Op.Sync or Op.Batch or Op.Record;
+        op is Op.Send or Op.Stray or (>= Op.Call and <= Op.List) or Op.Watch or Op.Await or Op.Sync or Op.Batch or Op.Record;
 
     /// <summary>Returns why an instruction cannot be a step; null: it can.</summary>
     public static string? ErrorOf(Instruction step) => ErrorOf(step, [.. Programs, .. Commands, .. Faults], "as a step");

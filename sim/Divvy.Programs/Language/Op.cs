@@ -82,7 +82,8 @@ public enum Op
     /// <summary>Calls the entity NAME, which runs BODY.</summary>
     Call,
 
-    /// <summary>Like <see cref="Call"/>, with the idempotency key N. A client repeats it.</summary>
+    /// <summary>Like <see cref="Call"/>, with the idempotency key N. A client repeats it. As a step with an N from 100 on, it is
+    /// the only call of an HTTP request that has the key (<see cref="SingleCallRequests"/>).</summary>
     Keyed,
 
     /// <summary>Reads the entity NAME. The reply has N bytes of padding.</summary>
@@ -151,6 +152,9 @@ public enum Op
 
     /// <summary>Subscribes to the events of the entity NAME for N.</summary>
     Watch,
+
+    /// <summary>Reads the entity NAME, and then waits for up to N until it has the state of a later turn.</summary>
+    Await,
 
     /// <summary>Waits until the table has the changes of the entity NAME.</summary>
     Sync,

@@ -29,6 +29,7 @@ internal static class ReferenceModel
         new WorkRules(evidence).Check();
         new EffectRules(evidence).Check();
         new ObserverRules(evidence).Check();
+        new WaitRules(evidence).Check();
         new FairnessRules(evidence).Check();
         new ResidueRules(evidence).CheckJournals();
         return evidence;

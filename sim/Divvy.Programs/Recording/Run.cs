@@ -60,7 +60,7 @@ internal sealed class Run(long id, RunStart start, TimeSpan began)
 
     /// <summary>How many calls and reads it can send to an entity, in all its branches.</summary>
     public int CountRequestsTo(string entity) =>
-        OwnInstructions.Count(one => one.Instruction.Name == entity && (one.Instruction.Op.IsCall() || one.Instruction.Op is Op.Read or Op.Peek or Op.Batch));
+        OwnInstructions.Count(one => one.Instruction.Name == entity && (one.Instruction.Op.IsCall() || one.Instruction.Op is Op.Read or Op.Peek or Op.Batch or Op.Await));
 
     public string? ResultOf(string path) => Observations.FirstOrDefault(one => one.Path == path)?.Result;
 

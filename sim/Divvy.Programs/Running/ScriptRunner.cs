@@ -17,6 +17,8 @@ public sealed class ScriptRunner
 
     private static readonly TimeSpan repeatAfter = TimeSpan.FromSeconds(1);
 
+    private static readonly TimeSpan hedgeAfter = TimeSpan.FromMilliseconds(2);
+
     /// <summary>How long a script may continue after its last step. Every generated program ends, but a hundred messages to one
     /// receiver can each wait for the retries of those before it.</summary>
     private static readonly TimeSpan limit = TimeSpan.FromMinutes(45);
@@ -167,7 +169,13 @@ public sealed class ScriptRunner
         var repeats = one.Op is Op.Keyed or Op.Request or Op.Batch ? Repeats : 1;
         await Task.WhenAll(Enumerable.Range(0, repeats).Select(async repeat =>
         {
-            await Task.Delay(repeatAfter * repeat * repeat * repeat, outside.Time);
+            await Task.Delay((SingleCallRequests.IsHedged(one) ? hedgeAfter : repeatAfter) * repeat * repeat * repeat, outside.Time);
+            if (SingleCallRequests.Includes(one) && cluster is ISimulatedCluster simulated)
+            {
+                await RequestSingleCallAsync(simulated, path, one, node, repeat);
+                return;
+            }
+
             if (one.Op != Op.Request)
             {
                 await cluster.RunAsync(node + repeat, new(path, 0, $"{one}"));
@@ -178,6 +186,16 @@ public sealed class ScriptRunner
             var response = await cluster.RequestAsync(node + repeat, one.Name, $"{one.Number}", body);
             history.Responses.Enqueue((body.Path, one, response, sent, outside.Now));
         }));
+    }
+
+    /// <summary>The failures of its call are those of a client's keyed call, which the model checks by themselves.</summary>
+    private async Task RequestSingleCallAsync(ISimulatedCluster simulated, string path, Instruction one, int node, int attempt)
+    {
+        var sent = outside.Now;
+        var isAtEntity = SingleCallRequests.IsAtEntity(one, attempt);
+        var response = await simulated.RequestSingleCallAsync(node + attempt, one.Name, $"{one.Name}/{one.Number}", new(path, 0, $"{one}"), isAtEntity);
+        if (response.Status == 200)
+            history.Responses.Enqueue((path, one, response, sent, outside.Now));
     }
 
     private async Task<Evidence> CheckResidueAsync(ISimulatedCluster simulated, Evidence evidence)

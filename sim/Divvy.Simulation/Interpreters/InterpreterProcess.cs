@@ -23,6 +23,8 @@ namespace Divvy.Simulation.Interpreters;
 /// <summary>The application in one life of a node, wired as <see cref="InterpreterRegistration"/> wires a real one.</summary>
 internal sealed class InterpreterProcess
 {
+    private const string RouteValue = "id";
+
     private readonly ShardRouter router;
     private readonly EntityContext context;
     private readonly OwnerClient owners;
@@ -55,7 +57,7 @@ internal sealed class InterpreterProcess
         run.Network.Listen(process, peers);
         run.Network.Listen(process, new SimHttpServer(peers));
         owners = new(new SimHttpHandler(run.Network, process, TimeSpan.FromSeconds(2)));
-        endpoint = new IdempotentEndpoint().Wrap(HandleAsync);
+        endpoint = new IdempotentEndpoint().Wrap(http => HandleAsync(http, Programs.HandleAsync));
     }
 
     public NodeProcess Node { get; }
@@ -81,26 +83,13 @@ internal sealed class InterpreterProcess
         return Task.CompletedTask;
     }
 
-    public async Task<Response> RequestAsync(string user, string key, Job job)
+    public Task<Response> RequestAsync(string user, string key, Job job) => SendAsync(endpoint, user, key, job);
+
+    public Task<Response> RequestSingleCallAsync(string entity, string key, Job job, bool isAtEntity)
     {
-        using var body = new MemoryStream();
-        var http = new DefaultHttpContext { RequestServices = context.Services };
-        http.User = new(new ClaimsIdentity([new("client_id", user)], "key"));
-        http.Request.Method = HttpMethods.Post;
-        http.Request.Path = $"/{job.Path}";
-        http.Request.Headers[IdempotentEndpoint.Header] = key;
-        http.Response.Body = body;
-        http.Features.Set(job);
-        var isUnstored = ResponseWatch.Begin();
-        try
-        {
-            await endpoint(http);
-            return new(http.Response.StatusCode, Encoding.UTF8.GetString(body.ToArray())) { IsUnstored = isUnstored.Value };
-        }
-        catch (Exception failure) when (failure is EntityException or DeclinedException or InvalidDataException)
-        {
-            return new(StatusCodes.Status500InternalServerError, failure.Message);
-        }
+        var type = Expiring.Has(entity) ? EntityType.Of<Expiring>() : EntityType.Of<Lasting>();
+        var settings = new IdempotentEndpoint { Route = isAtEntity ? new(type, RouteValue) : null };
+        return SendAsync(settings.Wrap(http => HandleAsync(http, Programs.HandleSingleCallAsync)), "ann", key, job, entity);
     }
 
     private static HostedType TypeOf<T>(Func<T> create, Settings settings)
@@ -109,10 +98,33 @@ internal sealed class InterpreterProcess
     private static HostedEffect EffectOf<T>(Settings settings, bool isOrdered)
         where T : Effect => new(EffectType.Of<T>(), typeof(T), settings.ApplyTo(new(), isOrdered));
 
-    private async Task HandleAsync(HttpContext http)
+    private static async Task HandleAsync(HttpContext http, Func<Job, Task<string>> handle)
     {
-        var text = await Programs.HandleAsync(http.Features.Get<Job>()!);
+        var text = await handle(http.Features.Get<Job>()!);
         await http.Response.Body.WriteAsync(Encoding.UTF8.GetBytes(text));
+    }
+
+    private async Task<Response> SendAsync(RequestDelegate target, string user, string key, Job job, string? entity = null)
+    {
+        using var body = new MemoryStream();
+        var http = new DefaultHttpContext { RequestServices = context.Services };
+        http.User = new(new ClaimsIdentity([new("client_id", user)], "key"));
+        http.Request.Method = HttpMethods.Post;
+        http.Request.Path = $"/{job.Path}";
+        http.Request.Headers[IdempotentEndpoint.Header] = key;
+        http.Request.RouteValues[RouteValue] = entity;
+        http.Response.Body = body;
+        http.Features.Set(job);
+        var isUnstored = ResponseWatch.Begin();
+        try
+        {
+            await target(http);
+            return new(http.Response.StatusCode, Encoding.UTF8.GetString(body.ToArray())) { IsUnstored = isUnstored.Value };
+        }
+        catch (Exception failure) when (failure is EntityException or DeclinedException or InvalidDataException)
+        {
+            return new(StatusCodes.Status500InternalServerError, failure.Message);
+        }
     }
 
     private EntityContext CreateContext(Settings settings, Outside outside, EntityTransport transport, NodeRun run)

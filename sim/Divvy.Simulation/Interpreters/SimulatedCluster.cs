@@ -42,6 +42,13 @@ internal sealed class SimulatedCluster(InterpreterNodes nodes) : ISimulatedClust
         return response;
     }
 
+    public async Task<Response> RequestSingleCallAsync(int node, string entity, string key, Job job, bool isAtEntity)
+    {
+        var response = new Response(0, "");
+        await OnNodeAsync(node, async process => response = await process.RequestSingleCallAsync(entity, key, job, isAtEntity));
+        return response;
+    }
+
     public Task DisturbAsync(Instruction fault) => disturbances.PerformAsync(fault);
 
     public async Task HealAsync()

@@ -135,7 +135,7 @@ internal static class EntitiesCommand
         do
         {
             var page = await new ValueClient(call).ListAsync(key, next, ValueBatch.MaxValues, cancel);
-            foreach (var value in page.Values.Where(one => !Bookkeeping.IsPage(one.Name)))
+            foreach (var value in page.Values.Where(one => !Bookkeeping.IsLoadedAlone(one.Name)))
                 yield return value;
             next = page.Next;
         }

@@ -19,6 +19,9 @@ internal sealed class RequestKey(string space, ShardAdmission admission, string?
 
     public CancellationToken OwnershipEnded => admission.OwnershipEnded;
 
+    /// <summary>Cancelled when the shard is about to move, and waits for the request.</summary>
+    public CancellationToken Leaving => admission.Leaving;
+
     /// <summary>The key as the request's path spells it, if that differs.</summary>
     private string? Written { get; init; }
 

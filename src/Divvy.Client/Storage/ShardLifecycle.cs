@@ -90,7 +90,7 @@ internal sealed class ShardLifecycle(OpenShards shards, ServerEngine servers)
                 arrival = new ShardArrival(Client, shards.Options, shards.Resident);
             var note = notes.Find(shard.Shard);
             (values, claimed) = await arrival.LoadAsync(shard, note, cancellation).ConfigureAwait(false);
-            values.Lender = MayBorrow(shard, values.Bytes) ? shards.Resident : null;
+            values.Lender = MayBorrow(shard, values.LimitedBytes) ? shards.Resident : null;
         }
 
         await refresh.ConfigureAwait(false);

@@ -21,7 +21,8 @@ internal static class CallerFields
     [
         Once.NameFieldNumber, Once.IdFieldNumber, Once.GenerationFieldNumber, Once.IsLastingFieldNumber,
         Once.ClusterFieldNumber, Once.SequenceFieldNumber, Once.IsResentFieldNumber, Once.RecordFieldNumber,
-        Once.IsOptionalFieldNumber, Once.CauseFieldNumber,
+        Once.IsOptionalFieldNumber, Once.CauseFieldNumber, Once.KeyNameFieldNumber, Once.IsOfRequestFieldNumber,
+        Once.IsCheckedFieldNumber,
     ];
 
     /// <summary>The caller can be an entity of another namespace, so it has a chain and a lane.</summary>
@@ -48,7 +49,7 @@ internal static class CallerFields
         EntityRequest.KeepsJournalFieldNumber, EntityRequest.EventsAfterFieldNumber,
         EntityRequest.EventStampFieldNumber, EntityRequest.ListFromFieldNumber, EntityRequest.ListLimitFieldNumber,
         EntityRequest.ExistsFieldNumber, EntityRequest.AwaitProjectionsFieldNumber, EntityRequest.EraFieldNumber,
-        EntityRequest.ShapesFieldNumber)
+        EntityRequest.ShapesFieldNumber, EntityRequest.WaitMsFieldNumber, EntityRequest.HadStateFieldNumber)
     {
         [EntityRequest.CallFieldNumber] = call,
         [EntityRequest.DeliveryFieldNumber] = new(

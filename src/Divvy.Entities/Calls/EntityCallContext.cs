@@ -66,6 +66,14 @@ public sealed record EntityCallContext
         }
     }
 
+    /// <summary>Names the receipt of an idempotency key. A repeated call gets its result without passing the filters,
+    /// so callers must not share keys. An inherited context must not be passed: an entity's own key must mean the same
+    /// whoever has caused its turn.</summary>
+    internal static string NameOfKey(CallerContext? context, string key) => ValueNames.Digest(
+        context is { HasTenant: true } or { HasUser: true }
+            ? $"{context.Tenant.Length}/{context.Tenant}/{context.User.Length}/{context.User}/{key}"
+            : key);
+
     internal static EntityCallContext Read(CallerContext? message) => message is null ? Empty : new()
     {
         Tenant = message.HasTenant ? message.Tenant : null,

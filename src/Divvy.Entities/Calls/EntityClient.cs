@@ -25,13 +25,22 @@ public sealed class EntityClient
     /// <summary>Identifies the current HTTP request if its endpoint has <c>WithIdempotencyKey</c> and it has such a
     /// key. It is the same when the request runs again, so pass it to other systems as their idempotency key. Otherwise
     /// it is null.</summary>
-    public Guid? RequestId => KeyedRequest.Handler?.UseId();
+    /// <exception cref="InvalidOperationException">The endpoint has <c>WithIdempotencyKeyAt</c>.</exception>
+    public Guid? RequestId => SingleCall.Current is { HasEnded: false } single
+        ? throw single.RejectIdentifier(nameof(RequestId))
+        : KeyedRequest.Handler?.UseId();
 
     /// <summary>Creates an identifier, for example the key of a new entity. In a turn, and in an HTTP request with an
     /// idempotency key, each run gets the same identifiers in the same order. Elsewhere it is random.</summary>
-    public Guid NewId() => EntityTurn.Current is { IsRunning: true } turn
-        ? turn.NewId()
-        : KeyedRequest.Handler?.NewId() ?? Guid.NewGuid();
+    /// <exception cref="InvalidOperationException">The endpoint has <c>WithIdempotencyKeyAt</c>.</exception>
+    public Guid NewId()
+    {
+        if (EntityTurn.Current is { IsRunning: true } turn)
+            return turn.NewId();
+        return SingleCall.Current is { HasEnded: false } single
+            ? throw single.RejectIdentifier(nameof(NewId))
+            : KeyedRequest.Handler?.NewId() ?? Guid.NewGuid();
+    }
 
     /// <summary>Gets a reference to an entity. Every key has one; it needs no creation.</summary>
     /// <param name="key">Case-sensitive, and at most 1,024 bytes as UTF-8.</param>

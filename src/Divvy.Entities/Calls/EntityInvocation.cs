@@ -73,6 +73,53 @@ public readonly struct EntityInvocation
     {
         var call = CallOf(entity, isReadOnly);
         var reply = await SendAsync(call, cancellationToken).ConfigureAwait(false);
+        return await ResultOfAsync<TResult>(call, reply, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Waits until a read-only method returns something other than null. Null: the time is up.</summary>
+    public async Task<TResult?> WaitAsync<T, TResult>(
+        EntityRef<T> entity, TimeSpan timeout, CancellationToken cancellationToken)
+        where T : class, IEntityContract
+    {
+        if (timeout != Timeout.InfiniteTimeSpan)
+            ArgumentOutOfRangeException.ThrowIfLessThan(timeout, TimeSpan.Zero);
+        var call = CallOf(entity, isReadOnly: true);
+        if (EntityTurn.Current is { IsRunning: true } turn)
+        {
+            throw new InvalidOperationException(
+                $"{turn} cannot wait for {call}, because no other turn of its entity could run meanwhile. Have the"
+                    + " other entity send a message when it has the outcome.");
+        }
+
+        using var scope = new WaitScope(call.Transport, cancellationToken);
+        call.Transport.StepInterceptor?.NoteWait(scope.Token);
+        var wait = call with { Operation = (_, token) => new OutcomeWait(call, timeout).RunAsync(token) };
+        var hasEnded = false;
+        try
+        {
+            var reply = await scope.AwaitAsync(SendWaitAsync(wait, scope.Token)).ConfigureAwait(false);
+            hasEnded = !reply.IsEmpty && (reply.IsDone || reply.IsFault);
+            return reply.IsEmpty
+                ? default
+                : await ResultOfAsync<TResult>(call, reply, cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            if (!hasEnded)
+                KeyedRequest.NoteOpenWait();
+        }
+    }
+
+    /// <summary>It is asynchronous, so that a token that is cancelled already fails the task.</summary>
+    private static async ValueTask<EntityReply> SendWaitAsync(OutgoingCall wait, CancellationToken cancellation)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        return await wait.SendAsync(cancellation).ConfigureAwait(false);
+    }
+
+    private static async ValueTask<TResult> ResultOfAsync<TResult>(
+        OutgoingCall call, EntityReply reply, CancellationToken cancellationToken)
+    {
         if (!reply.IsDone)
             throw await ExceptionOfAsync(call, reply, cancellationToken).ConfigureAwait(false);
         var shapes = call.Transport.Shapes;
@@ -81,7 +128,7 @@ public readonly struct EntityInvocation
             : shapes.Unbound;
         try
         {
-            shapes.Check(codec, PlaceKind.Result, call.Class!, invocation.Method);
+            shapes.Check(codec, PlaceKind.Result, call.Class!, call.Call.Invocation.Method);
             return reply.HasResult
                 ? codec.ReadWhole<TResult>(reply.Result)
                 : throw new InvalidDataException("The owner's version of the method returns nothing.");
@@ -104,12 +151,6 @@ public readonly struct EntityInvocation
     /// <summary>Work that has outlived its turn or effect may serve any caller, so it inherits nothing.</summary>
     private static CallerContext? InheritedContext() =>
         EntityTurn.Current is { IsRunning: true } turn ? turn.CallerContext : EffectRun.Current?.Context;
-
-    /// <summary>A repeated call gets its result without passing the filters, so callers must not share keys. An
-    /// inherited context does not count: an entity's own key must mean the same whoever has caused its turn.</summary>
-    private static string ScopeOf(CallerContext? context) => context is { HasTenant: true } or { HasUser: true }
-        ? $"{context.Tenant.Length}/{context.Tenant}/{context.User.Length}/{context.User}/"
-        : "";
 
     private static async ValueTask<Exception> ExceptionOfAsync(
         OutgoingCall call, EntityReply reply, CancellationToken cancellation)
@@ -160,7 +201,7 @@ public readonly struct EntityInvocation
         var call = new Call { Invocation = invocation };
         invocation.Context = entity.Context ?? InheritedContext();
         if (!isReadOnly && entity.IdempotencyKey is { } key)
-            call.Once = new() { Name = ValueNames.Digest($"{ScopeOf(entity.Context)}key/{key}") };
+            call.Once = new() { Name = EntityCallContext.NameOfKey(entity.Context, $"key/{key}") };
         var type = EntityType.Of<T>();
         return new(entity.Transport, type.Name, entity.Key, call, isReadOnly) { Class = type };
     }

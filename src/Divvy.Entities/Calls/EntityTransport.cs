@@ -68,6 +68,14 @@ internal sealed class EntityTransport : IReplyPolicy, IDisposable
 
     public OlderInstances OlderInstances { get; }
 
+    /// <summary>Cancelled when the application begins to stop.</summary>
+    public CancellationToken Stopping { get; init; }
+
+    /// <summary>Null: no test explores the application.</summary>
+    public IStepInterceptor? StepInterceptor { get; init; }
+
+    public SharedPolls Polls { get; } = new();
+
     /// <summary>The application's serializer. <see cref="Shapes"/> translates what it writes.</summary>
     public IShardCallSerializer Serializer => calls.Options.Serializer;
 
@@ -128,10 +136,19 @@ internal sealed class EntityTransport : IReplyPolicy, IDisposable
     public async ValueTask<EntityReply> ReadAsync(OutgoingCall call, bool mayWrite, CancellationToken cancellation)
     {
         var request = new EntityRequest { Type = call.Type, Call = call.Call, Era = call.Era };
-        var reply = await TranslateAsync(call, request, cancellation).ConfigureAwait(false)
-            ?? await SendAsync(call.Key, request, cancellation).ConfigureAwait(false);
+        var reply = await ReadAsync(call, request, cancellation).ConfigureAwait(false);
         if (mayWrite && reply.Outcome == Outcome.NeedsSlot)
             return await WriteAsync(call, isResent: false, cancellation).ConfigureAwait(false);
+        return reply;
+    }
+
+    /// <summary>Sends the request of a call without a slot.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public async ValueTask<EntityReply> ReadAsync(
+        OutgoingCall call, EntityRequest request, CancellationToken cancellation)
+    {
+        var reply = await TranslateAsync(call, request, cancellation).ConfigureAwait(false)
+            ?? await SendAsync(call.Key, request, cancellation).ConfigureAwait(false);
         reply.MayHaveRun = false;
         return reply;
     }
@@ -205,11 +222,14 @@ internal sealed class EntityTransport : IReplyPolicy, IDisposable
 
     /// <summary>Asks each owner for its protocol, once in the life of this process, so that
     /// <see cref="OlderInstances"/> does not depend on the traffic so far.</summary>
-    public Task GreetOwnersAsync() => LazyInitializer.EnsureInitialized(ref greeting, () =>
+    public Task GreetOwnersAsync() => greeting ?? LazyInitializer.EnsureInitialized(ref greeting, AskOwnersAsync);
+
+    /// <summary>Asks each owner about itself. A reply is null if its owner has not responded within a second.</summary>
+    public Task<EntityReply?[]> AskOwnersAsync()
     {
         var owners = calls.Router.Table.Entries.Where(entry => entry.Address is not null);
         return Task.WhenAll(owners.DistinctBy(entry => entry.Address).Select(entry => GreetAsync(entry.Shard)));
-    });
+    }
 
     /// <summary>Waits for events. The subscribers of an entity that have seen the same events share one call.</summary>
     public Task<EntityReply> PollAsync(string type, string key, long after, long stamp)
@@ -317,7 +337,7 @@ internal sealed class EntityTransport : IReplyPolicy, IDisposable
     }
 
     /// <summary>Every version responds to a request for the page of keys after the last hash.</summary>
-    private async Task GreetAsync(ShardId shard)
+    private async Task<EntityReply?> GreetAsync(ShardId shard)
     {
         using var patience = new SafeTimeout(greetFor, Time);
         try
@@ -325,10 +345,12 @@ internal sealed class EntityTransport : IReplyPolicy, IDisposable
             var request = new EntityRequest { ListFrom = $"{ulong.MaxValue:x16}", ListLimit = 1 };
             var reply = await SendListAsync(shard, request, patience.Token).ConfigureAwait(false);
             OlderInstances.ObserveOwner(reply.Protocol);
+            return reply;
         }
         catch (Exception silent) when (silent is ShardCallException or OperationCanceledException)
         {
             // Its later requests and replies state its protocol.
+            return null;
         }
     }
 

@@ -10,10 +10,15 @@ internal sealed class OlderInstances(TimeProvider time, TimeSpan memory)
     private long lastSeen = long.MinValue;
     private long lastSeenWithoutSeeds = long.MinValue;
     private long lastSeenGuessing = long.MinValue;
+    private long lastSeenWithoutKeys = long.MinValue;
+    private long lastOwnerWithoutKeys = long.MinValue;
 
     /// <summary>Returns the Unix time until which other instances have seen version 0.3.0; 0: they have not. The
     /// instance that is upgraded last never meets that version itself.</summary>
     public Func<long> ReadRecordedMs { get; set; } = static () => 0;
+
+    /// <summary>The same for version 0.4.0.</summary>
+    public Func<long> ReadVersion4Ms { get; set; } = static () => 0;
 
     public bool MayBePresent => IsRecent(Volatile.Read(ref lastSeen));
 
@@ -27,7 +32,17 @@ internal sealed class OlderInstances(TimeProvider time, TimeSpan memory)
 
     /// <summary>Whether a repeated HTTP request can reach a process that tells callers apart by lists of words.
     /// </summary>
-    public bool MayGuessCallers => IsRecent(Volatile.Read(ref lastSeenGuessing)) || IsRecordRecent();
+    public bool MayGuessCallers => IsRecent(Volatile.Read(ref lastSeenGuessing)) || IsRecordRecent(ReadRecordedMs());
+
+    /// <summary>Whether a shard can move to or from an owner that knows no compact receipts and no waits.</summary>
+    public bool MayLackKeyReceipts => IsRecent(Volatile.Read(ref lastOwnerWithoutKeys))
+        || IsRecordRecent(Math.Max(ReadVersion4Ms(), ReadRecordedMs()));
+
+    /// <summary>Whether a repeated HTTP request can reach a process that looks only for its record.</summary>
+    public bool MayNeedRecords => IsRecent(Volatile.Read(ref lastSeenWithoutKeys)) || MayLackKeyReceipts;
+
+    /// <summary>An owner has reported <see cref="MayNeedRecords"/>.</summary>
+    public void NoteNeedOfRecords() => Volatile.Write(ref lastSeenWithoutKeys, time.GetTimestamp());
 
     /// <summary>Notes the protocol that a request states.</summary>
     public void Observe(int protocol)
@@ -36,6 +51,8 @@ internal sealed class OlderInstances(TimeProvider time, TimeSpan memory)
             Volatile.Write(ref lastSeen, time.GetTimestamp());
         if (protocol < EntityRequest.CallersProtocol)
             Volatile.Write(ref lastSeenGuessing, time.GetTimestamp());
+        if (protocol < EntityRequest.KeysProtocol)
+            NoteNeedOfRecords();
     }
 
     /// <summary>Notes the protocol that a reply states.</summary>
@@ -44,10 +61,12 @@ internal sealed class OlderInstances(TimeProvider time, TimeSpan memory)
         Observe(protocol);
         if (protocol < EntityRequest.SeedsProtocol)
             Volatile.Write(ref lastSeenWithoutSeeds, time.GetTimestamp());
+        if (protocol < EntityRequest.KeysProtocol)
+            Volatile.Write(ref lastOwnerWithoutKeys, time.GetTimestamp());
     }
 
-    private bool IsRecordRecent() => ReadRecordedMs() is > 0 and var untilMs
-        && time.GetUtcNow().ToUnixTimeMilliseconds() - untilMs < memory.TotalMilliseconds;
+    private bool IsRecordRecent(long untilMs) =>
+        untilMs > 0 && time.GetUtcNow().ToUnixTimeMilliseconds() - untilMs < memory.TotalMilliseconds;
 
     private bool IsRecent(long seen) => seen != long.MinValue && time.GetElapsedTime(seen) < memory;
 }

@@ -24,6 +24,10 @@ internal readonly record struct OutgoingCall(
     /// <summary>What <see cref="Operation"/> sends.</summary>
     public EntityRequest? Request { get; private init; }
 
+    /// <summary>Whether it only waits, for an outcome, for events or for projections.</summary>
+    public bool IsWait => Request is { HasEventsAfter: true } or { AwaitProjections: true }
+        || (Operation is not null && Class is not null);
+
     /// <summary>The database's era to which the caller belongs; 0: none.</summary>
     public long Era { get; private init; }
 

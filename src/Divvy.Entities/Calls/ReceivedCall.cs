@@ -1,3 +1,4 @@
+using Divvy.Core.Keys;
 using Divvy.Entities.Protocol;
 using Divvy.StorageFormats;
 using Google.Protobuf;
@@ -6,13 +7,26 @@ namespace Divvy.Entities;
 
 /// <summary>Identifies the method and the arguments of a call at its owner, whichever version has sent it.</summary>
 /// <param name="invocation">The call, in its stored form.</param>
-internal sealed class ReceivedCall(Invocation invocation)
+/// <param name="hasContext">Whether the values of its context count too.</param>
+internal sealed class ReceivedCall(Invocation invocation, bool hasContext = false)
 {
     private const int SeedBytes = 1 + sizeof(long);
 
     private (ByteString Sketch, ByteString Sorted)? sketches;
 
     public ByteString Hash => field ??= invocation.ToReceiptHash();
+
+    private ulong ContextDigest
+    {
+        get
+        {
+            if (!hasContext || invocation.Context is not { Values.Count: > 0 } context)
+                return 0;
+            var entries = context.Values.OrderBy(one => one.Key, StringComparer.Ordinal)
+                .Select(one => $"{one.Key.Length}:{one.Key}{one.Value.Length}:{one.Value}");
+            return KeyHash.Of(string.Concat(entries)) | 1;
+        }
+    }
 
     /// <summary>Whether the other call is the same one, as another version or process has written it.</summary>
     public bool Agrees(ReceivedCall other, EntityTurn turn)
@@ -25,6 +39,7 @@ internal sealed class ReceivedCall(Invocation invocation)
     public Receipt Identify(Receipt receipt, EntityTurn turn)
     {
         receipt.RequestHash = Hash;
+        receipt.Context = ContextDigest;
         receipt.RequestSketch = SketchesIn(turn).Sketch;
         receipt.SortedSketch = SketchesIn(turn).Sorted;
         if (receipt.CalculateSize() + SeedBytes <= turn.Context.Store.MaxValueBytes)
@@ -34,9 +49,18 @@ internal sealed class ReceivedCall(Invocation invocation)
         return receipt;
     }
 
-    public bool Matches(Receipt receipt, EntityTurn turn) => receipt.RequestHash == Hash
-        || Agrees(receipt.RequestSketch, receipt.SortedSketch, turn)
-        || HashesWithoutDefaults(turn).Contains(receipt.RequestHash);
+    public bool Matches(Receipt receipt, EntityTurn turn)
+    {
+        if (receipt.Context != ContextDigest)
+            return false;
+        return HasHash(receipt, Hash)
+            || Agrees(receipt.RequestSketch, receipt.SortedSketch, turn)
+            || HashesWithoutDefaults(turn).Any(hash => HasHash(receipt, hash));
+    }
+
+    /// <summary>A compact receipt has only the beginning of a hash.</summary>
+    private static bool HasHash(Receipt receipt, ByteString hash) =>
+        receipt.RequestHash.Length >= ReceiptSeal.HashBytes && hash.Span.StartsWith(receipt.RequestHash.Span);
 
     private bool Agrees(ByteString sketch, ByteString sorted, EntityTurn turn) =>
         CallSketch.Agree(sketch, sorted, SketchesIn(turn).Sketch, SketchesIn(turn).Sorted);

@@ -12,8 +12,12 @@ public static class EntityEvents
         where T : class, IEntityContract
     {
         ArgumentOutOfRangeException.ThrowIfNegative(after ?? 0, nameof(after));
-        await foreach (var page in FeedOf(entity).ReadAsync(after, cancellationToken).ConfigureAwait(false))
+        using var scope = new WaitScope(entity.Transport, cancellationToken);
+        var pages = FeedOf(entity).ReadAsync(after, scope.Token).GetAsyncEnumerator(scope.Token);
+        await using var disposal = pages.ConfigureAwait(false);
+        while (await scope.AwaitAsync(pages.MoveNextAsync()).ConfigureAwait(false))
         {
+            var page = pages.Current;
             var sequence = page.After;
             if (page.IsGap)
                 throw new EventGapException($"{entity} can continue only after the event {sequence}.", sequence);

@@ -67,7 +67,7 @@ internal sealed record EventFeed(EntityTransport Transport, string Type, string 
 
     private ValueTask<EntityReply> PollAsync(long after, long stamp, CancellationToken cancellation)
     {
-        if (EntityTurn.Current is null && KeyedRequest.Handler is null)
+        if (EntityTurn.Current is null && !KeyedRequest.IsInHandler)
             return SendAsync(0, cancellation);
         var poll = OutgoingCall.Of(Transport, Key, new() { Type = Type, EventsAfter = after });
         return (poll with { Operation = SendAsync }).SendAsync(cancellation);

@@ -10,16 +10,8 @@ namespace Divvy.Entities;
 /// as soon as its shard is to move. Thread-safe.</summary>
 internal sealed class EventPolls(EntityContext context)
 {
-    /// <summary>Half of the calls that an instance takes by default. Further polls do not wait, and are repeated.
-    /// </summary>
-    private const int MaxWaiting = 8192;
-
-    private const int BusyPauseMs = 500;
-    private const int MovePauseMs = 10;
-
     private readonly TimeSpan longest =
         TimeSpan.FromSeconds(Math.Min(context.Options.CallTimeout.TotalSeconds / 3, 10));
-    private int waiting;
 
     public async Task<EntityReply> ReadAsync(
         OpenShard open, Shard shard, EntityRequest request, CancellationToken cancellationToken)
@@ -30,7 +22,7 @@ internal sealed class EventPolls(EntityContext context)
         var changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Action wake = () => changed.TrySetResult();
         open.Watch(last, wake);
-        var mayWait = Interlocked.Increment(ref waiting) <= MaxWaiting;
+        var mayWait = context.Polls.Enter();
         try
         {
             await (hold?.Loaded ?? Task.CompletedTask).WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -38,17 +30,17 @@ internal sealed class EventPolls(EntityContext context)
             if (reply.Sequence != request.EventsAfter || reply.IsEventReplaced)
                 return reply;
             if (!mayWait)
-                return new(reply) { PauseMs = BusyPauseMs };
+                return new(reply) { PauseMs = PollLimit.BusyPauseMs };
             using var leaving = shard.Leaving.Register(wake);
             await changed.Task.WaitAsync(longest, open.Time, cancellationToken)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             reply = Read(open, entity, request);
-            reply.PauseMs = shard.Leaving.IsCancellationRequested ? MovePauseMs : 0;
+            reply.PauseMs = shard.Leaving.IsCancellationRequested ? PollLimit.MovePauseMs : 0;
             return reply;
         }
         finally
         {
-            Interlocked.Decrement(ref waiting);
+            context.Polls.Leave();
             open.Unwatch(last, wake);
             if (hold is { } held)
                 open.Loader!.Release(held);

@@ -30,6 +30,7 @@ public sealed class EntityException : Exception, IHttpFailure
         EntityFailure.KeyReused when !MayHaveRun => StatusCodes.Status422UnprocessableEntity,
         EntityFailure.TooLarge when !MayHaveRun => StatusCodes.Status413PayloadTooLarge,
         EntityFailure.Forbidden when !MayHaveRun && Is<UnauthorizedAccessException>() => StatusCodes.Status403Forbidden,
+        EntityFailure.Deleted => StatusCodes.Status410Gone,
         _ when IsOfUnadmittedBuild => StatusCodes.Status503ServiceUnavailable,
         _ when Reply.IsFault => 0,
         _ when MayHaveRun => StatusCodes.Status504GatewayTimeout,

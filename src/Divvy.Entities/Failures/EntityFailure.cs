@@ -42,4 +42,7 @@ public enum EntityFailure
     /// <summary>The calling process does not meet the <c>[Authorize]</c> policy of the class or method, or an
     /// <see cref="ITurnFilter"/> has denied the turn.</summary>
     Forbidden,
+
+    /// <summary>The entity was deleted, expired or cleared its state while the caller waited for a result.</summary>
+    Deleted,
 }

@@ -62,8 +62,17 @@ internal sealed class EntityContext
 
     public required ILogger Log { get; init; }
 
-    /// <summary>The space for the namespace's request records.</summary>
+    /// <summary>The space for the namespace's request records and receipts of keys.</summary>
     public long MaxRecordBytes { get; init; } = long.MaxValue;
+
+    public KeySpace KeySpace =>
+        field ?? LazyInitializer.EnsureInitialized(ref field, () => new(Transport, MaxRecordBytes));
+
+    /// <summary>For the methods that were called with an idempotency key: whether a run has needed a stored seed.
+    /// </summary>
+    public ConcurrentDictionary<EntityMethod, bool> UsesSeed { get; } = [];
+
+    public PollLimit Polls { get; } = new();
 
     /// <summary>The methods whose use of <c>FlushAsync</c> has been logged.</summary>
     public ConcurrentDictionary<EntityMethod, bool> WarnedMethods { get; } = [];

@@ -28,6 +28,7 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
         var older = context.Transport.OlderInstances;
         shards.Shapes.OlderReleaseSeen = () => older.ObserveOwner(EntityRequest.RecordsProtocol);
         older.ReadRecordedMs = () => shards.Shapes.Record?.OlderReleaseUntilMs ?? 0;
+        older.ReadVersion4Ms = () => shards.Shapes.Record?.Version4UntilMs ?? 0;
         context.Transport.Shapes.Hosted = shards.Shapes;
         var limiters = context.Effects.ToDictionary(
             one => one.Key, one => new EffectLimiter(one.Value.Options.MaxConcurrency, context.Transport.CountOwners));
@@ -35,7 +36,7 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
         List<SourceHost> sources = [.. context.Sources.Select(source => new SourceHost(context, source))];
         shards.CreateWorker = shard => new EntityShard(context, shard, limiters, projectors, sources);
         var monitor = new EntityMonitor(context, () => Shards.Select(shard => shard.WorkCounter), projectors, sources);
-        shards.Monitor.TakeEntitiesReport = () => monitor.Take(Shards.Min(shard => shard.Records.Forecast()));
+        shards.Monitor.TakeEntitiesReport = () => monitor.Take(Shards.Min(shard => shard.KeySpace.Forecast()));
     }
 
     public IEnumerable<EntityShard> Shards => shards.All.Select(shard => (EntityShard)shard.Worker!);
@@ -68,7 +69,7 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
             {
                 reply = EntityReply.Failed(Outcome.Retry, "Only a host can send a journal, and only to the owner.");
             }
-            else if (request.Call is not null && shard.Key is { } key)
+            else if (request is { Call: not null, HasWaitMs: false } && shard.Key is { } key)
             {
                 var turns = EntitiesOf(Require(KeyHash.Of(key), request)).Turns;
                 turn = turns.NewTurn(request.Type, key, new CallSource(request), caller);
@@ -139,6 +140,7 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
         var open = Require(KeyHash.Of(key), request);
         return request switch
         {
+            { Call: not null } => new(EntitiesOf(open).Waits.ReadAsync(key, request, caller)),
             { Delivery: not null } => new(EntitiesOf(open).Receiver.DeliverAsync(key, request, caller)),
             { HasFire: true } => EntitiesOf(open).Receiver.FireAsync(key, request.Fire, caller),
             { Record: { } operation } => new(EntitiesOf(open).Records.HandleAsync(key, operation, caller.Token)),
@@ -162,7 +164,7 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
         var listing = EntitiesOf(Require(ShardScans.HashOf(request.ListFrom), request)).Listing;
         // A process that only asks for the owner's protocol names no class.
         if (request.Type is "")
-            return new();
+            return new() { KeyBytes = context.KeySpace.CountOwn() };
         var page = await listing.ReadAsync(request.Type, request.ListFrom, request.ListLimit, cancellationToken)
             .ConfigureAwait(false);
         return new() { Keys = { page.Keys }, Next = page.Next };

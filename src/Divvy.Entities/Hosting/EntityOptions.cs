@@ -32,8 +32,8 @@ public sealed class EntityOptions
     /// <summary>How long an idempotency key is remembered. At most 30 days. Default: one hour.</summary>
     public TimeSpan IdempotencyRetention { get; set; } = TimeSpan.FromHours(1);
 
-    /// <summary>The space for the records of HTTP requests with an idempotency key, in bytes for the whole namespace.
-    /// Beyond it, requests with a new key get status 429. Default: 0, which means up to half of the space for values,
+    /// <summary>The space for the idempotency keys of HTTP requests and of calls, in bytes for the whole namespace.
+    /// Beyond it, a new key is rejected with status 429. Default: 0, which means up to half of the space for values,
     /// or no limit for values that are loaded on demand from a database.</summary>
     public long MaxIdempotencyBytes { get; set; }
 

@@ -10,6 +10,7 @@ using Divvy.Entities;
 using Divvy.StorageFormats;
 using Microsoft.AspNetCore.Mvc.ApiExplorer;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
@@ -109,6 +110,8 @@ public static class EntityServiceCollectionExtensions
                 AmbientTransactions = new(LoggerOf(provider)),
                 Log = LoggerOf(provider),
                 Dates = provider.GetService<TimeProvider>() ?? TimeProvider.System,
+                Stopping = provider.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? default,
+                StepInterceptor = provider.GetService<IStepInterceptor>(),
                 Migrations = StoreOptionsOf(provider, space).Migrations,
             });
         services.AddKeyedSingleton(
@@ -119,6 +122,7 @@ public static class EntityServiceCollectionExtensions
         HostedNamespaces.Of(services).AddDefault<EntityClient>(services, space);
         StoreFailureFilter.AddTo(services);
         WebSocketRoutePolicy.AddTo(services);
+        KeyAttributeCheck.AddTo(services);
         return services;
     }
 

@@ -26,7 +26,9 @@ internal sealed class EntityShard : IShardWorker
         Sources = new(context, shard, sources);
         idle = new(context, shard, Turns);
         Listing = new(shard);
-        Records = new(context, shard);
+        KeySpace = new(context, shard);
+        Records = new(context, shard, KeySpace);
+        Waits = new(context, shard, Turns);
         Projections = new(context, shard, projectors);
         Scheduler = new(context, shard, new DueWork(context, shard, Turns, new(context, shard, limiters)), Projections);
         WorkCounter = new(context, shard, Scheduler);
@@ -47,7 +49,11 @@ internal sealed class EntityShard : IShardWorker
 
     public KeyListing Listing { get; }
 
+    public ShardKeySpace KeySpace { get; }
+
     public RequestRecords Records { get; }
+
+    public OutcomePolls Waits { get; }
 
     public ShardProjections Projections { get; }
 
@@ -108,6 +114,7 @@ internal sealed class EntityShard : IShardWorker
         Projections.Tick();
         Sources.Tick(IsActive);
         idle.StartIfDue();
+        Context.KeySpace.Tick();
         foreach (var limiter in limiters.Values)
             limiter.Admit();
     }

@@ -25,15 +25,18 @@ internal sealed class HandlerClaim(
 
     private string? EndpointName => context.GetEndpoint()?.DisplayName;
 
-    /// <summary>Sets <see cref="Attempt"/> or <see cref="Repeat"/>.</summary>
+    /// <summary>Sets <see cref="Attempt"/> or <see cref="Repeat"/>. While an earlier request with the key is running,
+    /// it waits for up to <see cref="EntityOptions.CallTimeout"/>.</summary>
+    /// <param name="clientLeft">Ends that wait.</param>
     /// <exception cref="EntityException">The record could not be stored.</exception>
-    public async Task BeginAsync()
+    public async Task BeginAsync(CancellationToken clientLeft)
     {
         try
         {
-            Repeat = await ClaimRecordAsync().ConfigureAwait(false);
-            await home.GreetOwnersAsync().ConfigureAwait(false);
-            Repeat ??= await FindLocalAttemptAsync().ConfigureAwait(false);
+            var start = home.Time.GetTimestamp();
+            await TryBeginAsync().ConfigureAwait(false);
+            if (ReferenceEquals(Repeat, RepeatResponse.InProgress))
+                await WaitForEarlierAsync(start, clientLeft).ConfigureAwait(false);
         }
         catch
         {
@@ -46,8 +49,6 @@ internal sealed class HandlerClaim(
             RequestTelemetry.LogUnclear(homes.Log, EndpointName, difference);
         if (ReferenceEquals(Repeat, RepeatResponse.OtherUser))
             RequestTelemetry.LogOtherUser(homes.Log, EndpointName);
-        if (Repeat is not null)
-            await GiveUpAsync().ConfigureAwait(false);
     }
 
     /// <summary>The endpoint has produced a response. It is stored unless a repeat should run the handler again.
@@ -59,18 +60,19 @@ internal sealed class HandlerClaim(
         var attempt = Attempt!;
         await ThrowIfIncompleteAsync(attempt).ConfigureAwait(false);
         var status = context.Response.StatusCode;
-        var hasWritten = status >= StatusCodes.Status400BadRequest && await HasWrittenAsync().ConfigureAwait(false);
         // A rejection that has changed nothing is not stored, so that the client can fix its cause and retry with the
-        // same key. After a status that invites a retry, the repeat must be able to finish the remaining calls. But
-        // writes to the store have no journal, so a handler that has made one must never run again.
-        if (status < StatusCodes.Status400BadRequest || hasWritten || (attempt.HasEffects && !InvitesRetry(status)))
+        // same key. After a status that invites a retry, the repeat must be able to finish the remaining calls, and
+        // after a wait in vain it must wait again. But writes to the store have no journal, so a handler that has made
+        // one must never run again.
+        var isFinal = status < StatusCodes.Status400BadRequest || (attempt.HasEffects && !InvitesRetry(status));
+        if ((isFinal && !attempt.HasOpenWait) || await HasWrittenAsync().ConfigureAwait(false))
         {
             RequestTelemetry.Count(home.Namespace, "completed");
             await TryAsync(() => StoreAsync(attempt, response())).ConfigureAwait(false);
             return;
         }
 
-        RequestTelemetry.Count(home.Namespace, "failed");
+        RequestTelemetry.Count(home.Namespace, isFinal ? "completed" : "failed");
         await TryAsync(attempt.ReleaseAsync).ConfigureAwait(false);
     }
 
@@ -90,24 +92,59 @@ internal sealed class HandlerClaim(
     public void Dispose()
     {
         Attempt?.Dispose();
-        runningAs.ForEach(name => homes.Running.TryRemove(name, out _));
-        runningAs.Clear();
+        StopRunning();
     }
 
     private static bool InvitesRetry(int status) => status
         is StatusCodes.Status408RequestTimeout or StatusCodes.Status429TooManyRequests
         or >= StatusCodes.Status500InternalServerError;
 
+    private async Task TryBeginAsync()
+    {
+        Repeat = await ClaimRecordAsync().ConfigureAwait(false);
+        await home.GreetOwnersAsync().ConfigureAwait(false);
+        Repeat ??= await FindLocalAttemptAsync().ConfigureAwait(false);
+        if (Repeat is not null)
+            await GiveUpAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>A client's retry policy gives up at 409, and would report a failure of what then succeeds.</summary>
+    private async Task WaitForEarlierAsync(long start, CancellationToken clientLeft)
+    {
+        using var scope = new WaitScope(home, clientLeft);
+        for (var tries = 1; home.Time.GetElapsedTime(start) < home.Options.CallTimeout; tries++)
+        {
+            StopRunning();
+            await home.PauseAsync(tries, scope.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (scope.Token.IsCancellationRequested)
+            {
+                Repeat = RepeatResponse.Stopping;
+                return;
+            }
+
+            Repeat = null;
+            await TryBeginAsync().ConfigureAwait(false);
+            if (!ReferenceEquals(Repeat, RepeatResponse.InProgress))
+                return;
+        }
+    }
+
+    private void StopRunning()
+    {
+        runningAs.ForEach(name => homes.Running.TryRemove(name, out _));
+        runningAs.Clear();
+    }
+
     private async Task<RepeatResponse?> ClaimRecordAsync()
     {
         if (await search.BeginAsync().ConfigureAwait(false) is not { Record: var record } begun)
             return await ClaimWithoutRecordAsync().ConfigureAwait(false);
         var client = search.Client;
-        if (search.CompareUser(record.User) is { } otherUser)
+        if (search.CompareOrigin(record.User, record.Address) is { } otherOrigin)
         {
             if (record.Attempt == client.Attempt)
                 await TryAsync(() => client.UpdateAsync(new() { Release = true })).ConfigureAwait(false);
-            return otherUser;
+            return otherOrigin;
         }
 
         // The fingerprint is compared first, so that another request never gets this one's response.
@@ -145,7 +182,9 @@ internal sealed class HandlerClaim(
             return null;
         if (await receipt.FindAsync(search, home).ConfigureAwait(false) is not { } found)
             return null;
-        return search.CompareUser(found.User) ?? search.Compare(found.RequestHash) ?? RepeatResponse.Replay(found);
+        return search.CompareOrigin(found.User, found.Address)
+            ?? search.Compare(found.RequestHash)
+            ?? RepeatResponse.Replay(found);
     }
 
     private bool TryRunAs(RequestName name)
@@ -195,16 +234,12 @@ internal sealed class HandlerClaim(
         }
     }
 
-    /// <summary>The status of a rejected call or write says that it had no effect, but earlier ones had.</summary>
     private async Task ThrowIfPartlyDoneAsync(RequestAttempt attempt, Exception failure)
     {
-        var status = StoreStatusPolicy.ResponseTo(failure)?.Status;
-        if (status is null or StatusCodes.Status500InternalServerError or StatusCodes.Status504GatewayTimeout)
+        if (!PartialEffects.AreHiddenBy(failure))
             return;
-        if (!attempt.HasEffects && !await HasWrittenAsync().ConfigureAwait(false))
-            return;
-        var error = $"A part of the request has taken effect; repeat it with the same key. {failure.SafeMessage()}";
-        throw new EntityException(error, EntityReply.Unknown(error), mayHaveRun: true, failure);
+        if (attempt.HasEffects || await HasWrittenAsync().ConfigureAwait(false))
+            throw PartialEffects.Report(failure);
     }
 
     private Task<bool> HasWrittenAsync() => receipt?.HasWrittenAsync() ?? Task.FromResult(false);

@@ -4,8 +4,8 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Divvy.Entities;
 
-/// <summary>Lets an endpoint take effect once for an idempotency key (E12 in docs/design/entities.md). Thread-safe once
-/// the endpoint is built.</summary>
+/// <summary>Lets an endpoint take effect once for an idempotency key (E12 and E37 in docs/design/entities.md).
+/// Thread-safe once the endpoint is built.</summary>
 /// <remarks>It has two parts. The outer one wraps the endpoint, to read the request and hold back the response. The
 /// inner one is the last filter, and decides whether the handler runs. So a repeat passes all other filters.</remarks>
 internal sealed class IdempotentEndpoint
@@ -14,8 +14,15 @@ internal sealed class IdempotentEndpoint
 
     private RequestDelegate? endpoint;
 
+    /// <summary>A singleton. Asking the request's services each time would create a scope.</summary>
+    private RecordHomes? homes;
+
     /// <summary>Who the caller of a request is; null: that is not declared.</summary>
     public Func<HttpContext, string?>? Scope { get; set; }
+
+    /// <summary>The entity that keeps the keys; null: the handler can make any calls, and requests have records.
+    /// </summary>
+    public EntityRoute? Route { get; set; }
 
     /// <summary>Whether a request without a key is rejected.</summary>
     public bool IsRequired { get; set; }
@@ -46,6 +53,8 @@ internal sealed class IdempotentEndpoint
                     + " endpoint itself, after its filters are added.");
         }
 
+        Route = builder.Metadata.OfType<IEntityRouteMetadata>().LastOrDefault()?.Route ?? Route;
+        Route?.Check(builder);
         builder.RequestDelegate = Wrap(builder.RequestDelegate!);
     }
 
@@ -58,26 +67,55 @@ internal sealed class IdempotentEndpoint
     /// <summary>A WebSocket makes many calls that are not repeats of those of another.</summary>
     public static bool AppliesTo(string? method) => method is not ("GET" or "HEAD" or "CONNECT");
 
-    private async Task InvokeAsync(HttpContext context)
+    /// <summary>Runs the endpoint so that an exchange gets its handler.</summary>
+    public Task InvokeAsync(IKeyedExchange exchange, RequestDelegate inner, HttpContext context) =>
+        HasFilter ? inner(context) : exchange.RunHandlerAsync(() => RunWholeAsync(inner, context)).AsTask();
+
+    private static async ValueTask<object?> RunWholeAsync(RequestDelegate inner, HttpContext context)
     {
-        var applies = AppliesTo(context.Request.Method);
-        if (!applies || context.Request.Headers[Header] is not [{ Length: > 0 }, ..])
+        await inner(context).ConfigureAwait(false);
+        return null;
+    }
+
+    private Task InvokeAsync(HttpContext context)
+    {
+        var method = context.Request.Method;
+        if (!AppliesTo(method))
+            return endpoint!(context);
+        if (context.Request.Headers[Header] is [{ Length: > 0 }, ..])
+            return InvokeWithKeyAsync(context);
+        if (IsRequired && !HttpMethods.IsOptions(method))
+            return RepeatResponse.KeyMissing.WriteAsync(context);
+        return Route is null || HasFilter
+            ? endpoint!(context)
+            : new SingleCall(context, Route, keyed: null).RunAsync(() => RunWholeAsync(endpoint!, context)).AsTask();
+    }
+
+    private async Task InvokeWithKeyAsync(HttpContext context)
+    {
+        homes ??= context.RequestServices.GetRequiredService<RecordHomes>();
+        var body = await RequestFingerprint.ReadBodyAsync(context).ConfigureAwait(false);
+        if (Route is not null)
         {
-            var isMissing = applies && IsRequired && !HttpMethods.IsOptions(context.Request.Method);
-            await (isMissing ? RepeatResponse.KeyMissing.WriteAsync : endpoint!)(context).ConfigureAwait(false);
+            await new KeyedSingleCall(context, this, homes, body).RunAsync(endpoint!).ConfigureAwait(false);
             return;
         }
 
-        using var exchange = new IdempotentExchange(
-            context, this, context.RequestServices.GetRequiredService<RecordHomes>());
+        using var exchange = new IdempotentExchange(context, this, homes, RequestFingerprint.Of(context.Request, body));
         await exchange.RunAsync(endpoint!).ConfigureAwait(false);
     }
 
     private EndpointFilterDelegate CreateFilter(EndpointFilterFactoryContext factory, EndpointFilterDelegate handler)
     {
         HasFilter = true;
-        return invocation => invocation.HttpContext.Features.Get<IdempotentExchange>() is { } exchange
-            ? exchange.RunHandlerAsync(() => handler(invocation))
-            : handler(invocation);
+        return invocation =>
+        {
+            var context = invocation.HttpContext;
+            if (context.Features.Get<IKeyedExchange>() is { } exchange)
+                return exchange.RunHandlerAsync(() => handler(invocation));
+            return Route is not null && AppliesTo(context.Request.Method)
+                ? new SingleCall(context, Route, keyed: null).RunAsync(() => handler(invocation))
+                : handler(invocation);
+        };
     }
 }

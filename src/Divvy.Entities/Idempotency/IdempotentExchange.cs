@@ -7,8 +7,13 @@ namespace Divvy.Entities;
 
 /// <summary>One HTTP request with an idempotency key, on its way through an endpoint. It holds back the response until
 /// a <see cref="HandlerClaim"/> has stored it, or sends the response to an earlier request instead.</summary>
-internal sealed class IdempotentExchange(HttpContext context, IdempotentEndpoint settings, RecordHomes homes)
-    : IDisposable
+/// <param name="context">The request.</param>
+/// <param name="settings">Its endpoint.</param>
+/// <param name="homes">The namespaces that keep records.</param>
+/// <param name="fingerprint">Of its method, path, query and body.</param>
+internal sealed class IdempotentExchange(
+    HttpContext context, IdempotentEndpoint settings, RecordHomes homes, ByteString fingerprint)
+    : IKeyedExchange, IDisposable
 {
     private readonly CancellationToken clientLeft = context.RequestAborted;
     private readonly EntityTransport home = homes.Current;
@@ -21,15 +26,30 @@ internal sealed class IdempotentExchange(HttpContext context, IdempotentEndpoint
         context.Features.Get<IHttpRequestTimeoutFeature>()?.RequestTimeoutToken ?? default);
 
     private readonly List<CancellationTokenRegistration> links = [];
-    private ByteString fingerprint = null!;
     private ResponseCapture capture = null!;
 
     /// <summary>Null: the filters have not reached the handler.</summary>
     private HandlerClaim? claim;
 
+    /// <summary>Null: the handler has not begun, or does not run.</summary>
+    public RequestAttempt? Attempt => claim?.Attempt;
+
     public async Task RunAsync(RequestDelegate endpoint)
     {
-        fingerprint = await RequestFingerprint.ComputeAsync(context).ConfigureAwait(false);
+        Begin();
+        await EndAsync(InvokeAsync(endpoint)).ConfigureAwait(false);
+    }
+
+    /// <summary>Holds back the response from here on.</summary>
+    public void Begin()
+    {
+        capture = new(context.Response, beginStreaming: () => CancelWith(clientLeft));
+        context.Response.Body = capture;
+    }
+
+    /// <summary>Waits for the endpoint, and then stores and sends the response.</summary>
+    public async Task EndAsync(Task endpoint)
+    {
         try
         {
             await CaptureAsync(endpoint).ConfigureAwait(false);
@@ -60,11 +80,16 @@ internal sealed class IdempotentExchange(HttpContext context, IdempotentEndpoint
     }
 
     /// <summary>Runs the handler, unless the request is a repeat. All other filters have let it pass.</summary>
-    public async ValueTask<object?> RunHandlerAsync(Func<ValueTask<object?>> handler)
+    public ValueTask<object?> RunHandlerAsync(Func<ValueTask<object?>> handler)
     {
         // ASP.NET Core has failed to bind a parameter, and will skip the handler.
-        if (claim is null && context.Response.StatusCode >= StatusCodes.Status400BadRequest)
-            return await handler().ConfigureAwait(false);
+        var isSkipped = claim is null && context.Response.StatusCode >= StatusCodes.Status400BadRequest;
+        return isSkipped ? handler() : ClaimAndRunAsync(handler);
+    }
+
+    /// <summary>Runs code whose calls are journaled, unless the request is a repeat.</summary>
+    public async ValueTask<object?> ClaimAndRunAsync(Func<ValueTask<object?>> handler)
+    {
         // A filter can call the handler again.
         if (claim?.Attempt is null && claim?.Repeat is null)
             await ClaimAsync().ConfigureAwait(false);
@@ -82,47 +107,47 @@ internal sealed class IdempotentExchange(HttpContext context, IdempotentEndpoint
         claim?.Dispose();
     }
 
-    private async Task CaptureAsync(RequestDelegate endpoint)
+    private async Task InvokeAsync(RequestDelegate endpoint)
     {
-        var response = context.Response;
-        capture = new(response, beginStreaming: () => CancelWith(clientLeft));
         var request = new KeyedRequest(() => Search().FilterName);
         request.Enter();
         receipt?.Enter();
-        context.Features.Set(this);
-        response.Body = capture;
+        context.Features.Set<IKeyedExchange>(this);
         context.RequestAborted = aborted.Token;
         try
         {
-            if (settings.HasFilter)
-                await endpoint(context).ConfigureAwait(false);
-            else
-                await RunHandlerAsync(() => RunWholeAsync(endpoint)).ConfigureAwait(false);
+            await settings.InvokeAsync(this, endpoint, context).ConfigureAwait(false);
+        }
+        finally
+        {
+            await (Attempt?.SendRemainingAsync() ?? Task.CompletedTask).ConfigureAwait(false);
+            request.End();
+            context.Features.Set<IKeyedExchange>(null);
+        }
+    }
+
+    private async Task CaptureAsync(Task endpoint)
+    {
+        var response = context.Response;
+        try
+        {
+            await endpoint.ConfigureAwait(false);
             await response.BodyWriter.FlushAsync(CancellationToken.None).ConfigureAwait(false);
             aborted.Token.ThrowIfCancellationRequested();
         }
         finally
         {
-            await (claim?.Attempt?.SendRemainingAsync() ?? Task.CompletedTask).ConfigureAwait(false);
-            request.End();
             receipt?.IsTracking = false;
-            context.Features.Set<IdempotentExchange>(null);
             response.Body = capture.Wire;
             context.RequestAborted = clientLeft;
         }
-    }
-
-    private async ValueTask<object?> RunWholeAsync(RequestDelegate endpoint)
-    {
-        await endpoint(context).ConfigureAwait(false);
-        return null;
     }
 
     private async Task ClaimAsync()
     {
         claim?.Dispose();
         claim = new(context, homes, home, receipt, Search());
-        await claim.BeginAsync().ConfigureAwait(false);
+        await claim.BeginAsync(clientLeft).ConfigureAwait(false);
         capture.IsDiscarded = claim.Repeat is not null;
         CancelWith(claim.Attempt?.Superseded ?? default);
     }

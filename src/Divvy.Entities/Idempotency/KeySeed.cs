@@ -1,7 +1,6 @@
 using Divvy.Client.Storage;
 using Divvy.Entities.Protocol;
 using Divvy.StorageFormats;
-using Google.Protobuf;
 
 namespace Divvy.Entities;
 
@@ -9,21 +8,28 @@ namespace Divvy.Entities;
 /// docs/design/entities.md).</summary>
 /// <remarks>All runs of the call need the same identifiers, even after a crash of both processes, and a call that uses
 /// the key again after its retention needs other ones. Only a write before the first run can tell the two apart. The
-/// seed is kept in a receipt without a reply, which the call's own receipt replaces.</remarks>
-internal static class KeySeed
+/// seed is kept in a receipt without a reply, which the call's own receipt replaces. A turn whose identifiers leave
+/// only with its commit needs no such write.</remarks>
+/// <param name="turn">The call's turn.</param>
+/// <param name="request">Its request.</param>
+/// <param name="once">Names its key.</param>
+/// <param name="key">The key's receipt.</param>
+/// <param name="call">Identifies its method and arguments.</param>
+internal sealed class KeySeed(EntityTurn turn, EntityRequest request, Once once, KeyReceipt key, ReceivedCall call)
 {
     public const string TurnId = "key";
 
+    /// <summary>Where the first page of the key's journal is stored.</summary>
+    public StateKey JournalKey =>
+        new StoredJournal(turn.Key, new TurnIdentity(once.Name, TurnId).JournalName(turn.Type)).PageAt(0);
+
     /// <summary>Returns the failure of a store that is full, because a call that frees space must still run.</summary>
     /// <exception cref="ShardStoreException">The store has failed otherwise, or the shard has left.</exception>
-    public static async Task<ShardStoreException?> StoreAsync(EntityTurn turn, EntityRequest request, ReceivedCall call)
+    public async Task<ShardStoreException?> StoreAsync()
     {
-        await turn.Context.Transport.GreetOwnersAsync().ConfigureAwait(false);
-        var created = call.Identify(new() { Once = new() }, turn);
         try
         {
-            await turn.Shard.TransactAsync(turn.Key, transaction => Store(turn, request, created, transaction), default)
-                .ConfigureAwait(false);
+            await turn.Shard.TransactAsync(turn.Key, Store, default).ConfigureAwait(false);
             return null;
         }
         catch (ShardStoreException failure) when (failure.Failure == ShardStoreFailure.Full)
@@ -32,60 +38,54 @@ internal static class KeySeed
         }
     }
 
-    /// <summary>The seed of a key that has none. If stored work makes the call, that is its cause.</summary>
-    public static long Derive(EntityContext context, Call call)
+    /// <summary>Stores a seed unless the key has a receipt, or there is no room for one.</summary>
+    /// <returns>Whether it has changed anything.</returns>
+    public bool Store(ShardTransaction transaction)
     {
-        if (!call.Once.Cause.IsEmpty)
-            return Causes.ToSeed(call.Once.Cause);
-        return Causes.ToSeed(Causes.OfKey(call.Once.Name, context.NowMs, context.Options.IdempotencyRetention));
+        var stored = key.Find(transaction);
+        if (stored is null ? key.RejectIfFull() is not null : stored.Value.Receipt.Reply is not null)
+            return false;
+        var options = turn.Context.Options;
+        // It outlasts the call's journal, whose expiry is rounded up by a quarter.
+        var life = (1.25 * options.IdempotencyRetention) + options.CallTimeout + options.TurnTimeout;
+        var expiresMs = turn.Context.ExpiryAfter(life, turn.Key);
+        if (stored?.ExpiresMs >= expiresMs)
+            return false;
+        var receipt = stored?.Receipt ?? call.Identify(new() { Once = new(), Seed = Choose(transaction) }, turn);
+        key.Store(transaction, receipt, expiresMs);
+        return true;
+    }
+
+    /// <summary>The seed of a key that has none. If stored work makes the call, that is its cause.</summary>
+    public long Derive()
+    {
+        if (!once.Cause.IsEmpty)
+            return Causes.ToSeed(once.Cause);
+        return Causes.ToSeed(Causes.OfKey(once.Name, turn.Context.NowMs, turn.Context.Options.IdempotencyRetention));
     }
 
     /// <summary>Records whose journal the key has, so that a call with other arguments cannot continue it. The seed can
     /// be that of an earlier call, which has failed without an effect.</summary>
-    public static void BindToCall(EntityTurn turn, Once once, ReceivedCall call, ShardTransaction transaction)
+    public void BindToCall(ShardTransaction transaction)
     {
-        var key = turn.KeyOf(ValueKind.Once, once.Name);
-        if (transaction.Find(key) is not { } stored)
+        if (key.Find(transaction) is not var (receipt, expiresMs))
             return;
-        var receipt = Receipt.Parser.ParseFrom(stored.Bytes);
         var isOwn = call.Matches(receipt, turn);
         if (isOwn && receipt.OwnsJournal)
             return;
         receipt.OwnsJournal = true;
         if (!isOwn)
             call.Identify(receipt, turn);
-        transaction.Store(key, new(receipt.ToByteArray(), stored.ExpiresMs));
-    }
-
-    /// <summary>Where the first page of the key's journal is stored.</summary>
-    public static StateKey JournalKeyOf(EntityTurn turn, Once once) =>
-        new StoredJournal(turn.Key, new TurnIdentity(once.Name, TurnId).JournalName(turn.Type)).PageAt(0);
-
-    private static bool Store(EntityTurn turn, EntityRequest request, Receipt created, ShardTransaction transaction)
-    {
-        var key = turn.KeyOf(ValueKind.Once, request.Call.Once.Name);
-        var stored = transaction.Find(key);
-        var receipt = stored is null ? created : Receipt.Parser.ParseFrom(stored.Bytes);
-        if (stored is null)
-            receipt.Seed = Choose(turn, request, transaction);
-        var options = turn.Context.Options;
-        // It outlasts the call's journal, whose expiry is rounded up by a quarter.
-        var life = (1.25 * options.IdempotencyRetention) + options.CallTimeout + options.TurnTimeout;
-        var expiresMs = turn.Context.ExpiryAfter(life, turn.Key);
-        if (receipt.Reply is not null || stored?.ExpiresMs >= expiresMs)
-            return false;
-        transaction.Store(key, new(receipt.ToByteArray(), expiresMs));
-        return true;
+        key.Store(transaction, receipt, expiresMs);
     }
 
     /// <summary>A call that a version without seeds may have begun, or may continue, has that version's identifiers.
     /// </summary>
-    private static long Choose(EntityTurn turn, EntityRequest request, ShardTransaction transaction)
+    private long Choose(ShardTransaction transaction)
     {
-        var transport = turn.Context.Transport;
-        var isShared = transport.OlderInstances.MayLackSeeds
+        var isShared = turn.Context.Transport.OlderInstances.MayLackSeeds
             || request is { IsRetry: true, Protocol: < EntityRequest.SeedsProtocol }
-            || transaction.Contains(JournalKeyOf(turn, request.Call.Once));
-        return isShared ? 0 : Derive(turn.Context, request.Call);
+            || transaction.Contains(JournalKey);
+        return isShared ? 0 : Derive();
     }
 }

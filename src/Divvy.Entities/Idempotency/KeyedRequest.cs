@@ -18,12 +18,20 @@ internal sealed class KeyedRequest(Func<RequestName> name)
     /// <summary>The attempt whose handler has started the current code; null also if its request has ended.</summary>
     public static RequestAttempt? Handler => ambient.Value is { hasEnded: false } ? handler.Value : null;
 
+    /// <summary>Whether the current code belongs to a handler whose calls are recorded or counted.</summary>
+    public static bool IsInHandler => Handler is not null || SingleCall.Current is not null;
+
+    /// <summary>A wait of the current code has ended without its outcome.</summary>
+    public static void NoteOpenWait() => (SingleCall.Current?.Attempt ?? Handler)?.HasOpenWait = true;
+
     /// <summary>From here on, this flow of control runs the handler, and not the endpoint's filters.</summary>
     public static void EnterHandler(RequestAttempt attempt) => handler.Value = attempt;
 
     /// <summary>Makes a call for the current request, if there is one.</summary>
     public static ValueTask<EntityReply> CallAsync(OutgoingCall call, CancellationToken cancellation)
     {
+        if (SingleCall.Current is { } single)
+            return single.SendAsync(call, cancellation);
         if (handler.Value is { } attempt)
             return attempt.CallAsync(attempt.InEra(call), cancellation);
         // Filters run for every repeat, and must read current data. The callee recognizes their other calls.
@@ -37,6 +45,7 @@ internal sealed class KeyedRequest(Func<RequestName> name)
     {
         ambient.Value = this;
         handler.Value = null;
+        SingleCall.Leave();
     }
 
     public void End() => hasEnded = true;

@@ -3,7 +3,7 @@ using Divvy.StorageFormats;
 
 namespace Divvy.Entities;
 
-/// <summary>Counts the bytes of the request records in one shard, so that they never take the space of other values.
+/// <summary>Counts the bytes of idempotency keys in one shard, so that they never take the space of other values.
 /// Thread-safe.</summary>
 /// <remarks>All records expire, so they are counted by the time of their expiry, and need no bookkeeping when the store
 /// deletes them.</remarks>
@@ -48,7 +48,9 @@ internal sealed class RecordBudget(long limit)
         return Math.Min(store.MaxBytes / 2, embeddedBytes / 3);
     }
 
-    public bool HasRoom(long nowMs)
+    public bool HasRoom(long nowMs) => BytesAt(nowMs) < limit;
+
+    public long BytesAt(long nowMs)
     {
         lock (gate)
         {
@@ -58,22 +60,25 @@ internal sealed class RecordBudget(long limit)
                 bytesByExpiry.RemoveAt(0);
             }
 
-            return bytes < limit;
+            return bytes;
         }
     }
 
     /// <summary>How long the space lasts at the rate of the last minute; null: records expire fast enough.</summary>
-    public TimeSpan? Forecast(long nowMs)
+    public TimeSpan? Forecast(long nowMs) => Forecast(nowMs, limit);
+
+    /// <summary>The same for another limit.</summary>
+    public TimeSpan? Forecast(long nowMs, long maxBytes)
     {
         lock (gate)
         {
-            if (!HasRoom(nowMs))
+            if (BytesAt(nowMs) >= maxBytes)
                 return TimeSpan.Zero;
             var recent = growth.Where(bucket => (nowMs / BucketMs) - bucket.Number is > 0 and <= RateBuckets);
             var bytesPerMs = (double)recent.Sum(bucket => bucket.Bytes) / (RateBuckets * BucketMs);
             if (bytesPerMs <= 0)
                 return null;
-            var leftMs = (limit - bytes) / bytesPerMs;
+            var leftMs = (maxBytes - bytes) / bytesPerMs;
             foreach (var (expiresMs, size) in bytesByExpiry)
             {
                 if (expiresMs - nowMs > Math.Min(leftMs, retentionMs))

@@ -28,12 +28,13 @@ internal sealed class RecordClient(EntityTransport transport, string key)
     /// <summary>Creates or claims the record, and returns it with the first page of its journal. Null: the owner keeps
     /// no records, because it is of an older version or hosts no entities.</summary>
     /// <exception cref="EntityException">The record could not be stored.</exception>
-    public async Task<EntityReply?> BeginAsync(ByteString fingerprint, ulong user = 0)
+    public async Task<EntityReply?> BeginAsync(ByteString fingerprint, ulong user = 0, uint address = 0)
     {
         // An owner of an earlier version derives no identifier, and uses this one.
         var id = ValueNames.Digest(Encoding.UTF8.GetBytes($"{key}/{Attempt}/{transport.Random.NextInt64()}"));
         var record = new RequestRecord { Fingerprint = fingerprint, Id = ByteString.CopyFrom(id), Creator = Attempt };
         record.User = user;
+        record.Address = address;
         var reply = await SendAsync(key, new() { Begin = record }).ConfigureAwait(false);
         MaxPartBytes = reply?.MaxPartBytes ?? MaxPartBytes;
         Era = reply?.Era ?? 0;

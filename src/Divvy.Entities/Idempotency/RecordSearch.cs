@@ -28,12 +28,15 @@ internal sealed class RecordSearch
     {
         this.home = home;
         var header = context.Request.Headers[IdempotentEndpoint.Header].ToString();
-        // The header is specified as a quoted string, and is often sent without quotes.
-        key = header is ['"', .. var quoted, '"'] ? quoted : header;
+        key = RequestKeys.Of(context);
         var declared = (scope ?? FormerScope.Of)(context) ?? "";
-        scoped = RequestName.Of(declared, key, FormerScope.WithoutRecords(context, header));
+        scoped = RequestName.Of(declared, key, FormerScope.WithoutRecords(context, header)) with
+        {
+            AtEntity = RequestKeys.WithCaller(context, scope is null ? null : declared),
+        };
         caller = scope is null ? new(context) : null;
-        User = scope is null ? 0 : RequestCaller.DigestUser(context.User);
+        User = scope is null ? 0 : RequestCaller.DigestUser(context.User, declared);
+        Address = RequestCaller.DigestAddress(context.Request, hasDomain: scope == IdempotencyScopes.SignedInUser);
         Name = scoped;
         Fingerprint = fingerprint;
         Detailed = caller is null ? null : CallerFingerprint.Of(fingerprint, caller.Details);
@@ -48,6 +51,9 @@ internal sealed class RecordSearch
 
     /// <inheritdoc cref="RequestRecord.User"/>
     public ulong User { get; }
+
+    /// <inheritdoc cref="RequestRecord.Address"/>
+    public uint Address { get; }
 
     /// <summary>The fingerprint with the details of the caller; null: the caller is declared.</summary>
     public ByteString? Detailed { get; }
@@ -75,6 +81,15 @@ internal sealed class RecordSearch
         return isUnused ? await PreferFormerAsync(begun).ConfigureAwait(false) : begun;
     }
 
+    /// <summary>Whether the request has a record under any of its names.</summary>
+    /// <exception cref="EntityException">An owner did not respond.</exception>
+    public async Task<bool> ExistsAsync()
+    {
+        RequestName[] names = caller is null ? [scoped] : [scoped, NameOf("caller"), OwnName];
+        var lookups = names.Select(name => new RecordClient(home, name.Record).ExistsAsync());
+        return (await Task.WhenAll(lookups).ConfigureAwait(false)).Contains(true);
+    }
+
     /// <summary>The response to the request if its name has another fingerprint; null: it has not.</summary>
     public RepeatResponse? Compare(ByteString earlier)
     {
@@ -85,10 +100,14 @@ internal sealed class RecordSearch
             : RepeatResponse.KeyReused;
     }
 
-    /// <summary>The response to the request if its declared caller has had another signed-in user; null: it has not.
-    /// </summary>
-    public RepeatResponse? CompareUser(ulong earlier) =>
-        caller is null && earlier != 0 && earlier != User ? RepeatResponse.OtherUser : null;
+    /// <summary>The response to the request if its declared caller has had another signed-in user, or its key has had
+    /// another address; null: neither has.</summary>
+    public RepeatResponse? CompareOrigin(ulong user, uint address)
+    {
+        if (caller is null && user != 0 && user != User)
+            return RepeatResponse.OtherUser;
+        return address != 0 && address != Address ? RepeatResponse.OtherAddress : null;
+    }
 
     /// <summary>An owner of version 0.3.0 does not say so itself.</summary>
     private bool IsUnrelated(RequestRecord record) => CallerFingerprint.AreUnrelated(record.Fingerprint, Detailed!);
@@ -101,7 +120,7 @@ internal sealed class RecordSearch
     {
         Name = name;
         Client = new(home, name.Record);
-        return Client.BeginAsync(fingerprint, User);
+        return Client.BeginAsync(fingerprint, User, Address);
     }
 
     /// <summary>Changes to the name of version 0.3.0 if that has a record, or if a repeat may reach that version. The

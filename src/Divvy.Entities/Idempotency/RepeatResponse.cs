@@ -15,6 +15,11 @@ internal sealed record RepeatResponse(string Outcome, RequestDelegate WriteAsync
         "reused", StatusCodes.Status422UnprocessableEntity, "KeyReused",
         "The idempotency key was used for another request.");
 
+    public static RepeatResponse OtherCall { get; } = Problem(
+        "reused", StatusCodes.Status422UnprocessableEntity, "KeyReused",
+        "The idempotency key was used for a call to this entity with another method, other arguments or another"
+            + " context. That call may have taken effect, and this one has not.");
+
     public static RepeatResponse InProgress { get; } = Problem(
         "in_progress", StatusCodes.Status409Conflict, "RequestInProgress",
         "A request with this idempotency key is still running; retry later.");
@@ -27,6 +32,15 @@ internal sealed record RepeatResponse(string Outcome, RequestDelegate WriteAsync
         "unclear", StatusCodes.Status422UnprocessableEntity, "CallerUnclear",
         "An earlier request with this idempotency key had the same declared caller, but another signed-in user. It may"
             + " have taken effect, and this one has not.");
+
+    public static RepeatResponse OtherAddress { get; } = Problem(
+        "reused", StatusCodes.Status422UnprocessableEntity, "KeyReused",
+        "An earlier request with this idempotency key had another domain or path base. It may have taken effect, and"
+            + " this one has not.");
+
+    public static RepeatResponse Stopping { get; } = Problem(
+        "in_progress", StatusCodes.Status503ServiceUnavailable, "RequestInProgress",
+        "A request with this idempotency key is still running, and this instance cannot wait for it; retry.");
 
     /// <summary>What keeps a request from being recognized as a repeat; null: this is another kind of response.
     /// </summary>
@@ -51,7 +65,7 @@ internal sealed record RepeatResponse(string Outcome, RequestDelegate WriteAsync
     private static RepeatResponse Problem(string outcome, int status, string title, string detail) =>
         new(outcome, context =>
         {
-            if (status == StatusCodes.Status409Conflict)
+            if (status is StatusCodes.Status409Conflict or StatusCodes.Status503ServiceUnavailable)
                 context.Response.Headers.RetryAfter = "1";
             return Results.Problem(detail, statusCode: status, title: title).ExecuteAsync(context);
         });

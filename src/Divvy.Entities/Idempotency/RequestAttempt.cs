@@ -44,6 +44,9 @@ internal sealed class RequestAttempt : JournaledCalls, IDisposable
     /// <summary>Whether the application has seen <see cref="Id"/>, or may have in an earlier attempt.</summary>
     public bool IsIdUsed { get; set; }
 
+    /// <summary>A wait has ended without its outcome, so a repeat must wait again.</summary>
+    public bool HasOpenWait { get; set; }
+
     /// <summary>Cancelled when the attempt has lost its record.</summary>
     public CancellationToken Superseded { get; }
 
@@ -153,7 +156,7 @@ internal sealed class RequestAttempt : JournaledCalls, IDisposable
     protected override ValueTask<EntityReply> SendAsync(
         OutgoingCall call, Intent intent, bool isResent, CancellationToken cancellation)
     {
-        call.Call.Once = isResent ? new(intent.Once) { IsResent = true } : intent.Once;
+        call.Call.Once = new(intent.Once) { IsResent = isResent, KeyName = KeyNameOf(call, intent.Once) };
         call.Call.Page = intent.Page;
         call.Call.Slot = intent.Slot;
         call.Call.Number = intent.Number;
@@ -183,6 +186,16 @@ internal sealed class RequestAttempt : JournaledCalls, IDisposable
             // Without room for the response, the record must still keep the request from running again.
             return new();
         }
+    }
+
+    /// <summary>Empty: it is not the request's first call to its entity, or an owner could reject the name.</summary>
+    private string KeyNameOf(OutgoingCall call, Once once)
+    {
+        var transport = call.Transport;
+        if (name.AtEntity is null || once.Record is "" || once.Name != CallNames.ReceiptName(0, name.Former))
+            return "";
+        var mayBeRejected = transport.Shapes.Hosted is null && transport.OlderInstances.MayLackKeyReceipts;
+        return mayBeRejected ? "" : EntityCallContext.NameOfKey(call.Call.Invocation.Context, name.AtEntity);
     }
 
     private Task FinishAsync(Func<RecordClient, Task> finish)

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Net;
 using System.Security.Claims;
 using System.Text;
+using Divvy.Core.Keys;
 using Divvy.StorageFormats;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authentication.Cookies;
@@ -20,16 +21,19 @@ internal sealed class RequestCaller
 {
     private const StringComparison IgnoreCase = StringComparison.OrdinalIgnoreCase;
 
-    private readonly SortedSet<string> identity = new(StringComparer.Ordinal);
+    /// <summary>No signed-in user has an even digest.</summary>
+    private const ulong Anonymous = 2;
+
     private readonly SortedDictionary<string, string> details = new(StringComparer.Ordinal);
 
     public RequestCaller(HttpContext context)
     {
+        Identity = IdentityOf(context);
         var subject = FindSubject(context.User);
         foreach (var claim in context.User.Claims.Where(claim => !CallerNames.TokenClaims.Contains(claim.Type)))
         {
-            var isIdentity = claim.Type == subject?.Type || CallerNames.TenantClaims.Contains(claim.Type);
-            Add($"the claim {claim.Type}", $"{claim.Issuer.Length}:{claim.Issuer}{claim.Value}", isIdentity);
+            if (!IsIdentity(claim, subject))
+                Add(NameOf(claim), ValueOf(claim));
         }
 
         foreach (var (header, values) in context.Request.Headers)
@@ -37,32 +41,85 @@ internal sealed class RequestCaller
         foreach (var (cookie, value) in context.Request.Cookies)
         {
             if (!CallerNames.IsTransportCookie(cookie) && !(subject is not null && IsOfLogin(cookie, subject, context)))
-                Add($"the cookie {cookie}", value, isIdentity: false);
+                Add($"the cookie {cookie}", value);
         }
 
         if (subject is null && context.Connection.ClientCertificate is { } certificate)
-            Add("the client certificate", certificate.Thumbprint, isIdentity: false);
+            Add("the client certificate", certificate.Thumbprint);
     }
 
     /// <summary>What is known to name a user or a tenant.</summary>
-    public string Identity => string.Concat(identity);
+    public string Identity { get; }
 
     /// <summary>All that may or may not name one, in a fixed order: each as a text with its value, and in words.
     /// </summary>
     public IReadOnlyDictionary<string, string> Details => details;
 
-    /// <summary>A digest of the signed-in user and its tenant; 0: no claim names a user.</summary>
-    public static ulong DigestUser(ClaimsPrincipal user)
+    /// <inheritdoc cref="Identity"/>
+    public static string IdentityOf(HttpContext context)
     {
-        if (FindSubject(user) is not { } subject)
-            return 0;
-        var tenants = user.Claims.Where(claim => CallerNames.TenantClaims.Contains(claim.Type))
-            .Select(claim => claim.Value).Distinct().Order(StringComparer.Ordinal);
-        var text = string.Concat(tenants.Prepend(subject.Value).Prepend(subject.Issuer).Select(WithLength));
+        SortedSet<string>? facts = null;
+        var subject = FindSubject(context.User);
+        foreach (var claim in context.User.Claims)
+        {
+            if (IsIdentity(claim, subject))
+                (facts ??= new(StringComparer.Ordinal)).Add(Fact(NameOf(claim), ValueOf(claim)));
+        }
+
+        foreach (var (header, values) in context.Request.Headers)
+        {
+            if (IsIdentity(header, hasSubject: subject is not null) && values.ToString() is { Length: > 0 } value)
+                (facts ??= new(StringComparer.Ordinal)).Add(Fact(NameOf(header), value));
+        }
+
+        return facts is null ? "" : string.Concat(facts);
+    }
+
+    /// <summary>Whether a claim names the signed-in user.</summary>
+    public static bool HasSubject(ClaimsPrincipal user) => FindSubject(user) is not null;
+
+    /// <summary>A digest of the signed-in user and its tenant, which is never 0.</summary>
+    /// <param name="user">The caller.</param>
+    /// <param name="declared">What the endpoint has declared. If that is empty and no known claim names the user, any
+    /// claim may.</param>
+    public static ulong DigestUser(ClaimsPrincipal user, string declared)
+    {
+        var subject = FindSubject(user);
+        var claims = user.Claims.Where(claim => CallerNames.TenantClaims.Contains(claim.Type));
+        if (subject is null && declared is "")
+            claims = user.Claims.Where(claim => !CallerNames.TokenClaims.Contains(claim.Type));
+        var values = claims.Select(claim => claim.Value).Distinct().Order(StringComparer.Ordinal).ToList();
+        if (subject is null && values.Count == 0)
+            return Anonymous;
+        var text = string.Concat(values.Prepend(subject?.Value).Prepend(subject?.Issuer).Select(WithLength));
         return BinaryPrimitives.ReadUInt64LittleEndian(ValueNames.Digest(Encoding.UTF8.GetBytes(text))) | 1;
 
-        static string WithLength(string part) => $"{part.Length}:{part}";
+        static string WithLength(string? part) => $"{part?.Length}:{part}";
     }
+
+    /// <summary>A digest of what addresses a request besides its path, which is never 0.</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="hasDomain">Whether its domain counts.</param>
+    public static uint DigestAddress(HttpRequest request, bool hasDomain)
+    {
+        var domain = hasDomain ? DomainOf(request.Host.Value ?? "") : "";
+        return (uint)KeyHash.Of($"{domain}{request.PathBase.Value?.ToUpperInvariant()}") | 1;
+    }
+
+    private static bool IsIdentity(Claim claim, Claim? subject) =>
+        claim.Type == subject?.Type || CallerNames.TenantClaims.Contains(claim.Type);
+
+    private static bool IsIdentity(string header, bool hasSubject) =>
+        CallerNames.TenantHeaders.Contains(header) || (!hasSubject && CallerNames.SubjectHeaders.Contains(header));
+
+    private static string NameOf(Claim claim) => $"the claim {claim.Type}";
+
+    private static string NameOf(string header) => $"the header {header.ToLowerInvariant()}";
+
+    private static string ValueOf(Claim claim) => $"{claim.Issuer.Length}:{claim.Issuer}{claim.Value}";
+
+    /// <summary>Each part has its length, so different facts never give the same text.</summary>
+    private static string Fact(string name, string value) => $"{name.Length}:{name}{value.Length}:{value}";
 
     private static Claim? FindSubject(ClaimsPrincipal user) => user.Claims
         .Where(claim => claim.Value.Length > 0 && CallerNames.SubjectClaims.Contains(claim.Type))
@@ -99,19 +156,9 @@ internal sealed class RequestCaller
             value = DomainOf(value);
         if (header.Equals(HeaderNames.Baggage, IgnoreCase))
             value = CallerNames.WithoutTraceBaggage(value);
-        var isIdentity = CallerNames.TenantHeaders.Contains(header)
-            || (!hasSubject && CallerNames.SubjectHeaders.Contains(header));
-        if (value.Length > 0)
-            Add($"the header {header.ToLowerInvariant()}", value, isIdentity);
+        if (value.Length > 0 && !IsIdentity(header, hasSubject))
+            Add(NameOf(header), value);
     }
 
-    /// <summary>Each part has its length, so different facts never give the same text.</summary>
-    private void Add(string name, string value, bool isIdentity)
-    {
-        var text = $"{name.Length}:{name}{value.Length}:{value}";
-        if (isIdentity)
-            identity.Add(text);
-        else
-            details[text] = name;
-    }
+    private void Add(string name, string value) => details[Fact(name, value)] = name;
 }

@@ -3,6 +3,7 @@ using System.Text;
 using Divvy.StorageFormats;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Net.Http.Headers;
 
 namespace Divvy.Entities;
@@ -12,14 +13,21 @@ internal static class RequestFingerprint
 {
     /// <summary>Reads the body into memory, where the endpoint then finds it. The server's limit on bodies applies.
     /// </summary>
-    public static async Task<ByteString> ComputeAsync(HttpContext context)
+    public static async ValueTask<ReadOnlyMemory<byte>> ReadBodyAsync(HttpContext context)
     {
+        if (context.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: false })
+            return default;
         var request = context.Request;
         var body = new MemoryStream();
         await request.Body.CopyToAsync(body, context.RequestAborted).ConfigureAwait(false);
         body.Position = 0;
         request.Body = body;
-        var bodyHash = Hash(body.GetBuffer().AsSpan(0, (int)body.Length), BoundaryOf(request));
+        return body.GetBuffer().AsMemory(0, (int)body.Length);
+    }
+
+    public static ByteString Of(HttpRequest request, ReadOnlyMemory<byte> body)
+    {
+        var bodyHash = Hash(body.Span, BoundaryOf(request));
         var line = Encoding.UTF8.GetBytes($"{request.Method} {request.Path}{request.QueryString}");
         return ByteString.CopyFrom(ValueNames.Digest([.. bodyHash, .. line]));
     }

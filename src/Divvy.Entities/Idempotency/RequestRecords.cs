@@ -7,7 +7,7 @@ namespace Divvy.Entities;
 
 /// <summary>Keeps the records of HTTP requests whose keys are in one shard (E12 in docs/design/entities.md). Each
 /// operation is one transaction, and has the same effect if it is repeated. Thread-safe.</summary>
-internal sealed class RequestRecords(EntityContext context, OpenShard shard)
+internal sealed class RequestRecords(EntityContext context, OpenShard shard, ShardKeySpace space)
 {
     private const int MaxPartBytes = 128 * 1024;
 
@@ -23,36 +23,16 @@ internal sealed class RequestRecords(EntityContext context, OpenShard shard)
     private static readonly string journalName = ValueNames.Of("", ValueKind.Step);
     private static readonly string partName = ValueNames.Of("", ValueKind.Body);
 
-    private readonly RecordBudget budget = new(ShareOf(context.MaxRecordBytes, shard));
-    private readonly LogThrottle noRoomLog = new();
-    private int isCounted;
-
-    /// <summary>Whether the shard takes the record of another request.</summary>
-    public bool HasRoom => budget.HasRoom(context.NowMs);
-
-    /// <inheritdoc cref="RecordBudget.Forecast"/>
-    public TimeSpan? Forecast() => budget.Forecast(context.NowMs);
-
     public async Task<EntityReply> HandleAsync(string key, RecordOperation operation, CancellationToken cancellation)
     {
-        if (budget.Limit < long.MaxValue && Interlocked.Exchange(ref isCounted, 1) == 0)
-            _ = CountStoredAsync();
+        space.Prepare();
         var change = new RecordChange(key, operation, context.NowMs);
         var reply = await shard.TransactAsync(key, transaction => Apply(change, transaction), cancellation)
             .ConfigureAwait(false);
-        var growth = 0L;
         foreach (var (expiresMs, bytes) in change.Sizes)
-        {
-            budget.Add(expiresMs, bytes);
-            growth += bytes;
-        }
-
-        budget.NoteGrowth(change.NowMs, growth, change.Retention);
+            space.CountRecord(expiresMs, bytes, change.Retention);
         return reply;
     }
-
-    private static long ShareOf(long limit, OpenShard shard) =>
-        limit == long.MaxValue ? limit : (long)((shard.Shard.Range.Width * (ulong)limit) >> 64);
 
     private static EntityReply Found(StoredValue? value) =>
         value is null ? new() : new() { Result = UnsafeByteOperations.UnsafeWrap(value.Memory) };
@@ -75,8 +55,8 @@ internal sealed class RequestRecords(EntityContext context, OpenShard shard)
         if (TryShare(change, transaction, record))
             return new() { IsKeyShared = true };
         // Only new keys are rejected for lack of room. A repeat must always be able to find its record.
-        if (record is null && !HasRoom)
-            return NoRoom();
+        if (record is null && space.RejectRecord() is { } noRoom)
+            return noRoom;
         record ??= Create(change);
         // A lease that is too far away was given before the clock was set back.
         var isLeased = record.LeaseMs > change.NowMs && record.LeaseMs < change.After(2 * RecordOperation.Lease);
@@ -196,52 +176,19 @@ internal sealed class RequestRecords(EntityContext context, OpenShard shard)
 
         // Only the keys of a response's parts need the attempt.
         var finished = new RequestRecord { Fingerprint = record.Fingerprint, Response = response, User = record.User };
+        finished.Address = record.Address;
         finished.Attempt = response.Parts > 0 ? record.Attempt : 0;
         change.Set(transaction, change.RecordKey, new(finished.ToByteArray(), change.After(change.Retention)));
     }
 
     private EntityReply WritePart(RecordChange change, ShardTransaction transaction)
     {
-        if (!HasRoom)
-            return NoRoom();
+        if (space.RejectRecord() is { } noRoom)
+            return noRoom;
         // The record is written after its parts, and must not outlive them.
         var expiresMs = change.After(change.Retention + EntityOptions.ReceiptMargin);
         change.Set(transaction, new(change.Key, partName), new(change.Operation.WritePart.ToByteArray(), expiresMs));
         return new();
-    }
-
-    private EntityReply NoRoom()
-    {
-        var error = $"The records of shard {shard.Shard.Shard} have reached {budget.Limit} bytes, its share of"
-            + " Divvy:Entities:MaxIdempotencyBytes. Retry later, raise that limit, or lower IdempotencyRetention.";
-        if (noRoomLog.IsDue(context.NowMs))
-            RequestTelemetry.LogNoRoom(context.Log, error);
-        return EntityReply.Failed(Outcome.Overloaded, error);
-    }
-
-    /// <summary>Counts the records that earlier owners have stored. Requests do not wait for it.</summary>
-    private async Task CountStoredAsync()
-    {
-        List<(long ExpiresMs, int Bytes)> sizes = [];
-        try
-        {
-            var from = "";
-            do
-            {
-                var page = await shard.ScanAsync(from, default).ConfigureAwait(false);
-                sizes.AddRange(page.Entries.Where(entry => RecordBudget.Counts(entry.Key)).Select(entry =>
-                    (entry.ExpiresMs, SpaceUse.RoomOf(entry.Key, entry.Value?.Length ?? 0))));
-                from = page.Next;
-            }
-            while (from.Length > 0);
-
-            sizes.ForEach(one => budget.Add(one.ExpiresMs, one.Bytes));
-        }
-        catch (ShardStoreException)
-        {
-            // The next request tries again.
-            Volatile.Write(ref isCounted, 0);
-        }
     }
 
     /// <summary>One operation, and the sizes of the values that it stores and replaces.</summary>

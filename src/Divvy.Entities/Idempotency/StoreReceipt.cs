@@ -61,7 +61,7 @@ internal sealed class StoreReceipt(ShardStore store, OpenShards shards, RequestK
             return Read(transaction, noteName) ?? new() { RequestHash = search.Detailed, Record = record };
         }).ConfigureAwait(false);
         callerNote = (noteName, note.ToByteArray());
-        search.Name = new(note.Record, search.Name.Former);
+        search.Name = new(note.Record, search.Name.Former) { AtEntity = search.Name.AtEntity };
         return search.Compare(note.RequestHash);
     }
 
@@ -72,6 +72,7 @@ internal sealed class StoreReceipt(ShardStore store, OpenShards shards, RequestK
     {
         var request = search.Name;
         receipt = new() { RequestHash = search.Fingerprint, Record = request.Scoped, User = search.User };
+        receipt.Address = search.Address;
         receipt.HasCallerNote = callerNote is not null;
         var life = RecordOperation.UnfinishedLife(home.Options.IdempotencyRetention);
         expiresMs = (shards.Time.GetUtcNow() + life).ToUnixTimeMilliseconds();
@@ -109,6 +110,7 @@ internal sealed class StoreReceipt(ShardStore store, OpenShards shards, RequestK
         var full = new StoredResponse(response ?? new()) { RequestHash = receipt.RequestHash, Record = receipt.Record };
         full.HasCallerNote = receipt.HasCallerNote;
         full.User = receipt.User;
+        full.Address = receipt.Address;
         var kept = full.CalculateSize() <= shards.Options.MaxValueBytes ? full : receipt;
         var value = new StoredValue(kept.ToByteArray(), (shards.Time.GetUtcNow() + retention).ToUnixTimeMilliseconds());
         return store.TransactAsync(key, transaction =>

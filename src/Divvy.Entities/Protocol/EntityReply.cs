@@ -17,8 +17,9 @@ internal sealed partial class EntityReply : IProtocolMessage
     public bool IsDone => Outcome == Outcome.Done;
 
     /// <summary>The failure is the method's own, and not that of the store or the network.</summary>
-    public bool IsFault =>
-        Outcome is (>= Outcome.MethodFailed and <= Outcome.TooLarge) or Outcome.IsUnknown or Outcome.Forbidden;
+    public bool IsFault => Outcome
+        is (>= Outcome.MethodFailed and <= Outcome.TooLarge)
+        or Outcome.IsUnknown or Outcome.Forbidden or Outcome.Deleted;
 
     /// <summary>Operators see it as an error. A declared exception and a denial are expected outcomes.</summary>
     public bool IsError => IsFault && Declared is null && Outcome != Outcome.Forbidden;

@@ -26,6 +26,9 @@ internal sealed partial class EntityRequest : IProtocolMessage, ICheckpointHolde
     /// <summary>The first protocol whose callers mark the values of migrated types.</summary>
     public const int MarksProtocol = 3;
 
+    /// <summary>The first protocol with compact receipts of keys, with keys at entities, and with waits.</summary>
+    public const int KeysProtocol = 3;
+
     /// <summary>No class has this name. Asking whether one of its entities exists returns the record of shapes, and is
     /// a request that earlier releases accept from any caller.</summary>
     public const string ShapesType = "~shapes";

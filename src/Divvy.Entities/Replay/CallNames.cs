@@ -10,6 +10,9 @@ internal sealed class CallNames(Journal journal)
     private readonly Dictionary<string, int> counts = [];
     private readonly Causes causes = new();
 
+    /// <summary>Names the receipt of a caller's call that has a number among those to its target.</summary>
+    public static string ReceiptName(int number, string caller) => ValueNames.Digest($"{number}/{caller}");
+
     /// <summary>Gives a call its <see cref="OutgoingCall.Ordinal"/>.</summary>
     public OutgoingCall Number(OutgoingCall call) => call with { Ordinal = causes.Count(KindOf(call)) };
 
@@ -22,7 +25,7 @@ internal sealed class CallNames(Journal journal)
         {
             var number = counts.GetValueOrDefault(call.Target);
             counts[call.Target] = number + 1;
-            name = ValueNames.Digest($"{number}/{caller}");
+            name = ReceiptName(number, caller);
         }
         while (journal.HasReceipt(name));
 

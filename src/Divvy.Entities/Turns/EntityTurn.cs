@@ -159,6 +159,8 @@ public sealed class EntityTurn
 
     internal ByteString? Result { get; private set; }
 
+    internal bool HasReturnedNull { get; private set; }
+
     /// <summary>The same in every run of the turn.</summary>
     internal Guid Id => MayWrite ? RequireStoredSeed(DerivedId) : throw ReadOnly("has no identifier");
 
@@ -204,7 +206,11 @@ public sealed class EntityTurn
     /// <summary>Resolves a parameter that is marked <c>[FromServices]</c> or <c>[FromKeyedServices]</c>.</summary>
     public T Service<T>(object? key, bool isRequired) => Services.Resolve<T>(key, isRequired, this);
 
-    public void Return<T>(T value) => Result = Context.Serializer.ToWholeBytes(value);
+    public void Return<T>(T value)
+    {
+        HasReturnedNull = value is null;
+        Result = Context.Serializer.ToWholeBytes(value);
+    }
 
     public override string ToString() => $"{Type}/{Key}.{Source.Invocation.Method}";
 
@@ -368,6 +374,9 @@ public sealed class EntityTurn
             return reply.HasEraEnded ? throw StopAfterEra(reply) : reply;
         }
 
+        // A read can turn out to be a change at its owner. In a full store, it must work without a seed.
+        if (!call.IsReadOnly || Source.SeedFailure?.Failure != ShardStoreFailure.Full)
+            RequireStoredSeed();
         var journaled = LazyInitializer.EnsureInitialized(ref calls, ref callsGate, () => TurnCalls.Begin(this));
         // The method may have ended on another thread before it had any calls to wait for.
         return Volatile.Read(ref hasMethodEnded)
@@ -420,8 +429,20 @@ public sealed class EntityTurn
         : DerivedIds.Of(Encoding.UTF8.GetBytes($"{Key.Length}/{Address}/{Source.Identity.Lane}/{SeededId}"));
 
     /// <summary>Without that, another run could get another identifier.</summary>
-    private T RequireStoredSeed<T>(T identifier) =>
-        Source.SeedFailure is { } failure ? throw (Stopped = failure) : identifier;
+    private T RequireStoredSeed<T>(T identifier)
+    {
+        RequireStoredSeed();
+        return identifier;
+    }
+
+    private void RequireStoredSeed()
+    {
+        Source.NoteSeedUse();
+        if (Source.SeedFailure is not { } failure)
+            return;
+        Stopped = failure;
+        throw failure;
+    }
 
     private ByteString NextCause(Guid parent, string action, Address? receiver)
     {

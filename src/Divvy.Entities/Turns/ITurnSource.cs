@@ -90,6 +90,16 @@ internal interface ITurnSource
     /// <summary>Null: the method runs. Otherwise the reply.</summary>
     EntityReply? Begin(EntityTurn turn, scoped in ShardView view);
 
+    /// <summary>The turn has used something that depends on its seed, and that can leave before its commit.</summary>
+    void NoteSeedUse()
+    {
+    }
+
+    /// <summary>The turn has left its queue, and needs nothing that <see cref="PrepareAsync"/> has loaded.</summary>
+    void Release()
+    {
+    }
+
     /// <summary>Call it in each transaction of the turn.</summary>
     /// <exception cref="ShardStoreException">An operator has dropped the work since the turn began.</exception>
     void ThrowIfDropped(EntityTurn turn, ShardTransaction transaction)

@@ -21,7 +21,8 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
     private MessageBundles? bundles;
     private int unfinished;
 
-    public bool IsEmpty => values.Count == 0 && journals is null && Cleanup is null && !HasOwnChanges;
+    public bool IsEmpty =>
+        values.Count == 0 && journals is null && Cleanup is null && KeyReceipt is null && !HasOwnChanges;
 
     public bool HasMessages => messages is not null;
 
@@ -48,6 +49,9 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
 
     /// <summary>Removes or expires values in the turn's transaction, after the other changes.</summary>
     public Action<ShardTransaction>? Cleanup { get; set; }
+
+    /// <summary>Stores the receipt of the call's idempotency key in the turn's transaction.</summary>
+    public Action<ShardTransaction>? KeyReceipt { get; set; }
 
     /// <summary>A <c>Send</c>, <c>Schedule</c> or <c>Run</c> was not followed by a method.</summary>
     public bool IsUnfinished => Volatile.Read(ref unfinished) > 0;
@@ -187,7 +191,8 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
     {
         // An event also deletes an old one. The rest is for counters and marks.
         var others = values.Count + (2 * (events?.Count ?? 0)) + (endedTimers?.Count ?? 0) + (journals?.Count ?? 0)
-            + (effects?.ChangeCount ?? 0) + (Collections?.ChangeCount ?? 0) + context.Projections.Count + 7;
+            + (effects?.ChangeCount ?? 0) + (Collections?.ChangeCount ?? 0) + context.Projections.Count + 7
+            + (KeyReceipt is null ? 0 : 2);
         if (messages is not null && (hasBundles || messages.Count + others > ValueMethods.MaxChanges))
             bundles = new(messages, context);
     }
@@ -209,6 +214,7 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
                 EventLog.Append(context, transaction, Entity, events, Set);
             foreach (var change in values)
                 transaction.Apply(change);
+            KeyReceipt?.Invoke(transaction);
             if (erasure is null)
                 Collections?.WriteTo(transaction, context.RoomIn(transaction) - (journals?.Count ?? 0) - 1);
             RemoveEndedWork(transaction);

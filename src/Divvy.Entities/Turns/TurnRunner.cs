@@ -125,6 +125,7 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
         finally
         {
             turn.CloseCollections();
+            turn.Source.Release();
             if (place is null)
                 Activations.Leave(activation, ticket);
             if (hold is { } held)

@@ -150,6 +150,13 @@ internal sealed class FaultyCluster(RunLog log, RequestPriority priority, IColle
         hasSettled = true;
     }
 
+    /// <summary>Skips the delays of retries while a caller waits for an outcome.</summary>
+    public async Task FinishWorkUntilAsync(CancellationToken ended)
+    {
+        // The scenario's own SettleAsync reports work that does not end.
+        await Task.Run(() => FinishWorkAsync(ended), ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
     /// <summary>Checks what every scenario must fulfill, after it has returned.</summary>
     public async Task FinishAsync()
     {
@@ -221,12 +228,12 @@ internal sealed class FaultyCluster(RunLog log, RequestPriority priority, IColle
         await Task.WhenAll(sessions.Select(Cluster.Server.ExpireAsync)).ConfigureAwait(false);
     }
 
-    private async Task FinishWorkAsync()
+    private async Task FinishWorkAsync(CancellationToken ended = default)
     {
         for (var skippedMs = 0L; ;)
         {
             await WaitUntilIdleAsync().ConfigureAwait(false);
-            if (Work.EarliestMs(Clock.NowMs) is not { } dueMs)
+            if (ended.IsCancellationRequested || Work.EarliestMs(Clock.NowMs) is not { } dueMs)
                 return;
             var skipMs = Math.Max(MinSkipMs, dueMs - Clock.NowMs);
             skippedMs += skipMs;

@@ -2,7 +2,7 @@ namespace Divvy.Testing;
 
 /// <summary>Holds back messages, timers and effects while keyed requests run. Otherwise a crash at a step of either
 /// would hit the other at a random point, and its replay would differ. Thread-safe.</summary>
-/// <remarks>The runs of an exploration share it. A request can itself wait for that work, so the first wait that is in
+/// <remarks>The runs of an exploration share it. A request can itself poll for that work, so the first wait that is in
 /// vain is also the last.</remarks>
 internal sealed class RequestPriority
 {
@@ -27,9 +27,12 @@ internal sealed class RequestPriority
         lock (gate)
         {
             if (--running == 0)
-                idle!.SetResult();
+                idle!.TrySetResult();
         }
     }
+
+    /// <summary>A request has begun to wait for an outcome, so it needs that work.</summary>
+    public void LetWorkRun() => Volatile.Read(ref idle)?.TrySetResult();
 
     public async Task WaitForRequestsAsync()
     {

@@ -22,6 +22,14 @@ internal sealed class StepInterceptor(FaultyCluster cluster, TestInstance instan
 
     public Task BeforeWorkAsync() => Log.AwaitsNewOwner ? cluster.Priority.WaitForRequestsAsync() : Task.CompletedTask;
 
+    public void NoteWait(CancellationToken ended)
+    {
+        if (instance.IsDown || !cluster.Started.IsCompleted)
+            return;
+        cluster.Priority.LetWorkRun();
+        _ = cluster.FinishWorkUntilAsync(ended);
+    }
+
     public void NoteTurn(EntityTurn turn, bool hasFailed, ChangeSet changes)
     {
         if (turn is { Hosted: { } type, Method: { } method })

@@ -51,7 +51,7 @@ internal static class Steps
         { Kind: ValueKind.Effect } => OfEntity(change.Key, "outcome"),
         { Value: null } => null,
         { Kind: ValueKind.Run } => OfEntity(change.Key, "journal"),
-        { Kind: ValueKind.Once } => OfEntity(change.Key, "claim"),
+        { Kind: ValueKind.Once or ValueKind.KeyReceipt } => OfEntity(change.Key, "claim"),
         { Kind: ValueKind.Request } => new($"request:{PhaseOf(change.Value)}", "", ofCommit),
         _ => null,
     };

@@ -10,7 +10,8 @@ builder.Services.AddHealthChecks().AddShardHost(failureStatus: HealthStatus.Unhe
 var app = builder.Build();
 
 // Any replica takes a request. With an Idempotency-Key header, a client can safely repeat it.
-var accounts = app.MapGroup("/accounts/{id}").WithIdempotencyKey();
+// Each endpoint here makes one call, to the account in its route. For one that makes others, call WithIdempotencyKey() on it.
+var accounts = app.MapGroup("/accounts/{id}").WithIdempotencyKeyAt<Account>("id");
 accounts.MapGet("/", (string id, EntityClient entities) => entities.Get<Account>(id).BalanceAsync());
 accounts.MapPost("/deposit", (string id, decimal amount, EntityClient entities) =>
     entities.Get<Account>(id).DepositAsync(amount));

@@ -39,6 +39,38 @@ public sealed class ResidentValuesTests
     }
 
     [Fact]
+    public void Receipts_PackedOrNot_ReadLikeADictionary_AndAreNoValuesOfTheirKey()
+    {
+        var dice = new Random(3);
+        var values = new ShardValues("s", long.MaxValue, new ResidentValues());
+        var model = new Dictionary<StateKey, StoredValue>();
+        string[] keys = ["a", "a/b", "ü", new('k', 253)];
+        for (var step = 0; step < 20_000; step++)
+        {
+            var key = new StateKey(keys[dice.Next(keys.Length)], $"~divvy//page:~My.Class.{dice.Next(300)}");
+            var value = dice.Next(3) == 0 ? null : new StoredValue(new byte[dice.Next(300)], dice.Next(2, 9) * 1000);
+            values.Add([new(key, value)]);
+            values.Commit();
+            model.Remove(key);
+            if (value is not null)
+                model[key] = value;
+            Show(values.Read(key, nowMs: 0)).ShouldBe(Show(value));
+        }
+
+        (values.LimitedBytes, values.Bytes).ShouldBe((0, model.Sum(one => SpaceUse.RoomOf(one.Key, one.Value))));
+        values.ResidentKeys.ShouldBeEmpty();
+        values.ForgetReceipts(new HashSet<string> { "a" });
+        while (values.FindExpired(nowMs: 5000).HasAny)
+        {
+            values.Expire(nowMs: 5000);
+            while (values.TakeReady() is not null)
+                values.Commit();
+        }
+
+        values.Count.ShouldBe(model.Count(one => one.Key.Key != "a" && one.Value.ExpiresMs > 5000));
+    }
+
+    [Fact]
     public void Values_BeyondTheFirstKeys_ArePackedUntilTheArrayIsFull()
     {
         var (values, value) = (new ResidentValues(), new StoredValue(new byte[255], 0));

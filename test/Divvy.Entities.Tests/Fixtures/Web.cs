@@ -48,6 +48,9 @@ internal sealed class Web(Action<IEndpointRouteBuilder> map) : IStartupFilter
                 context.User = new(new ClaimsIdentity(login.Split(',').Select(one => one.Split('=')).Select(one => new Claim(one[0], one[1])), "test"));
             // It stands for Authorization, whose changes Divvy knows to ignore.
             context.Request.Headers.Remove("Login");
+            // As the middleware of a tenant sets it, when it takes the tenant out of the path.
+            if (context.Request.Headers.Remove("Base", out var pathBase))
+                context.Request.PathBase = $"{pathBase}";
             return inner(context);
         }));
         app.UseEndpoints(map);

@@ -58,6 +58,7 @@ public sealed class HalfDoneWorkTests
     public async Task Receipt_OfAnEarlierRelease_MatchesACallWithANewOptionalParameter()
     {
         await using var world = await StartAsync();
+        KeepFullReceipts(world);
         await CallAsync(world, "Count", "k", 1);
         var (name, stored) = (await world.ValuesAsync("k", ValueKind.Once, "Tally")).Single();
         var earlier = new Receipt(Receipt.Parser.ParseFrom(stored.Bytes)) { RequestSketch = ByteString.Empty };
@@ -73,6 +74,7 @@ public sealed class HalfDoneWorkTests
     public async Task Receipt_OfADeletedEntity_LosesItsSketch()
     {
         await using var world = await StartAsync();
+        KeepFullReceipts(world);
         await CallAsync(world, "Count", "k", 1);
 
         await (Task)version.Invoke("Delete", world.ClientFor("k"), "k")!;
@@ -104,6 +106,10 @@ public sealed class HalfDoneWorkTests
             await Eventually.Until(() => shared["row k"] == number, $"the number {number} in the row");
         }
     }
+
+    /// <summary>As beside an owner of version 0.4.0.</summary>
+    private static void KeepFullReceipts(World world) =>
+        world.Cluster.OwnerOf("k").Services.GetRequiredKeyedService<EntityTransport>(World.Space).OlderInstances.ObserveOwner(EntityRequest.KeysProtocol - 1);
 
     private static Compiler Compile(string types, string parameter = "", string declare = "") => new Compiler().Add(types, $$"""
         public class Program

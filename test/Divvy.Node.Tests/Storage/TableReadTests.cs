@@ -50,6 +50,34 @@ public sealed class TableReadTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Receipts_WhileTheMemberLeavesAndReturns_ReadLikeADictionary_BesideTheValuesOfTheirKey()
+    {
+        var dice = new Random(1);
+        var (shards, channel) = bench.Node(options);
+        var member = channel.Local;
+        await bench.OwnAsync(shards, 2);
+        // Names sort before and after those of the receipts.
+        string[] names = ["A", "~divvy/A/once/~secret", .. Enumerable.Range(0, 40).Select(number => $"~divvy//page:~A.{number}")];
+        var all = Enumerable.Range(0, 8).SelectMany(key => names.Select(name => new StateKey($"k{key}", name))).ToArray();
+        Dictionary<StateKey, StoredValue?> model = [];
+        for (var step = 1; step <= 1500; step++)
+        {
+            var key = all[dice.Next(all.Length)];
+            model[key] = dice.Next(3) == 0 ? null : new(new byte[dice.Next(300)], bench.Time.GetUtcNow().AddDays(1).ToUnixTimeMilliseconds());
+            var shard = shards.All.Single();
+            var batch = shard.Write(key.Key, transaction => transaction.Apply(new(key, model[key])));
+            await (batch?.Outcome.Task ?? Task.CompletedTask);
+            if (step % 125 != 0)
+                continue;
+
+            all.ShouldAllBe(one => Equals(shard.Read(one), model.GetValueOrDefault(one)));
+            channel.LeadTo(step % 375 == 0 ? null : member);
+            if (step % 500 == 0)
+                await bench.OwnAsync(shards, 2 + step);
+        }
+    }
+
+    [Fact]
     public async Task Batch_NeedsNoRequest_UnlessTheStoreIsFullOrTheOwnerIsFenced()
     {
         var store = await bench.OwnAsync(bench.Node(options).Shards, 2);

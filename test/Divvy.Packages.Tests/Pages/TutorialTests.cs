@@ -66,20 +66,11 @@ public sealed class TutorialTests : IAsyncLifetime
             if (language == "csharp")
                 await File.WriteAllTextAsync(Path.Combine(directory, Page.FileOf(code)!), code);
             foreach (var command in language == "sh" ? code.Split('\n', StringSplitOptions.RemoveEmptyEntries) : [])
-                await (command.Contains("ORDER") ? ShowOrderAsync(command) : RunAsync(command));
+            {
+                // The reader pastes the key that the last command has printed.
+                await RunAsync(command.Contains("ORDER") ? command.Replace("ORDER", output[^1].Trim('"')) : command);
+            }
         }
-    }
-
-    /// <summary>The reader pastes the key that the last command has printed, and repeats until the order has ended.
-    /// </summary>
-    private Task ShowOrderAsync(string command)
-    {
-        var typed = command.Replace("ORDER", output[^1].Trim('"'));
-        return stage.UntilAsync("the end of the order", async () =>
-        {
-            await RunAsync(typed);
-            return Regex.IsMatch(output[^1], "\"status\":\"(Paid|Failed)\"");
-        });
     }
 
     private async Task RunAsync(string command)

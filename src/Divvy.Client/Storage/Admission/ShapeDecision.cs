@@ -27,7 +27,7 @@ internal sealed record ShapeDecision(byte[] Packed, ShapeRecord? Record = null, 
             var verdict = ShapeAdmission.Decide(stored, seen.Inform(shapes.ApplicantOf(session, instance), stored));
             if (verdict.Changes.Count > 0)
                 return Rejected(string.Join('\n', ShapeChange.Describe(verdict.Changes)));
-            var record = seen.NoteOlderRelease(verdict.Record);
+            var record = seen.NoteVersion4(seen.NoteOlderRelease(verdict.Record), stored);
             var packed = ReferenceEquals(record, stored) ? seen.Packed : record.Pack();
             if (packed.Length <= ShapeRecord.MaxPackedBytes)
                 return new(packed, record);
@@ -57,5 +57,7 @@ internal sealed record ShapeDecision(byte[] Packed, ShapeRecord? Record = null, 
     }
 
     private static bool IsRollingOut(ShapeRecord record) =>
-        record.Running.Count() > 1 || record.Running.Any(version => record.Versions[version].RestrictedTo.Count > 0);
+        record.Running.Count() > 1
+        || record.Sessions.Any(one => !one.WritesMarks)
+        || record.Running.Any(version => record.Versions[version].RestrictedTo.Count > 0);
 }

@@ -33,6 +33,18 @@ internal sealed record ShapeReading(byte[] Packed, IReadOnlyList<LiveSession>? S
         return next;
     }
 
+    /// <summary>Does the same for version 0.4.0, whose sessions are in the record.</summary>
+    /// <param name="record">The record to store.</param>
+    /// <param name="stored">The record as it was read, which still has the sessions that have just ended.</param>
+    public ShapeRecord NoteVersion4(ShapeRecord record, ShapeRecord stored)
+    {
+        if (stored.Sessions.All(one => one.WritesMarks) || record.Version4UntilMs >= NowMs + OlderReleaseAheadMs)
+            return record;
+        var next = record.Clone();
+        next.Version4UntilMs = NowMs + (2 * OlderReleaseAheadMs);
+        return next;
+    }
+
     /// <summary>Tells an applicant who else runs. Without a list, every recorded session may.</summary>
     public ShapeApplicant Inform(ShapeApplicant applicant, ShapeRecord record)
     {

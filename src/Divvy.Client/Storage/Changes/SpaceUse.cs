@@ -12,6 +12,7 @@ internal struct SpaceUse
     private const int ReserveDivisor = 8;
 
     private long applicationGrowth;
+    private long receiptGrowth;
     private bool sets;
     private bool setsApplicationValue;
     private bool creates;
@@ -25,6 +26,9 @@ internal struct SpaceUse
 
     /// <summary>By how much the shard grows. It is negative if the shard shrinks.</summary>
     public long Growth { get; private set; }
+
+    /// <summary>The same without the receipts of idempotency keys, which have a limit of their own.</summary>
+    public readonly long LimitedGrowth => Growth - receiptGrowth;
 
     public readonly SpaceDemand Demand
     {
@@ -44,11 +48,11 @@ internal struct SpaceUse
     /// <summary>What a value counts towards the limits; 0 if there is none.</summary>
     public static int RoomOf(StateKey key, StoredValue? value) => value is null ? 0 : RoomOf(key, value.Memory.Length);
 
-    /// <summary>The same for a value of some length. A short record of a request counts no overhead, because it is
-    /// kept packed, and not as objects.</summary>
+    /// <summary>The same for a value of some length. A short record or receipt of an idempotency key counts no
+    /// overhead, because it is kept packed, and not as objects.</summary>
     public static int RoomOf(StateKey key, int bytes)
     {
-        var isPacked = bytes <= byte.MaxValue && key.Name == ValueNames.Record;
+        var isPacked = bytes <= byte.MaxValue && (key.Name == ValueNames.Record || Bookkeeping.IsKeyReceipt(key.Name));
         return StoredValue.SizeOf(key, null) + bytes - (isPacked ? StoredValue.Overhead : 0);
     }
 
@@ -64,6 +68,8 @@ internal struct SpaceUse
         Growth += growth;
         if (isApplicationValue)
             applicationGrowth += growth;
+        if (change.Kind == ValueKind.KeyReceipt)
+            receiptGrowth += growth;
         if (!isApplicationValue)
             NoteCleanup(change, before);
         if (after is not null)
@@ -84,7 +90,7 @@ internal struct SpaceUse
     public readonly bool Exceeds(long limit, long usedBytes)
     {
         var reserve = Demand == SpaceDemand.UsesReserve ? ReserveOf(limit) : 0;
-        return Growth > 0 && usedBytes + Growth - reserve > limit;
+        return LimitedGrowth > 0 && usedBytes + LimitedGrowth - reserve > limit;
     }
 
     /// <summary>A step of a deletion, or a move of bundled messages towards their delivery, frees space only later.

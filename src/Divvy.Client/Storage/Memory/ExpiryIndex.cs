@@ -7,26 +7,30 @@ namespace Divvy.Client.Storage;
 internal sealed class ExpiryIndex
 {
     private readonly ResidentValues resident;
+    private readonly bool isCached;
 
     /// <summary>The expiries that neither a table nor the packed values have.</summary>
     private readonly SortedSet<(long AtMs, StateKey Key)> own = [];
 
-    public ExpiryIndex(ResidentValues resident)
+    /// <param name="resident">The resident values.</param>
+    /// <param name="isCached">The values are loaded on demand instead, so all are objects.</param>
+    public ExpiryIndex(ResidentValues resident, bool isCached = false)
     {
         this.resident = resident;
+        this.isCached = isCached;
         resident.Unpacked = (key, expiresMs) => Move(key, 0, expiresMs);
     }
 
     /// <summary>Notes that the expiry of a value has changed. 0 stands for none.</summary>
     public void Move(StateKey key, long formerMs, long newMs)
     {
-        // A record can have been packed or unpacked without a change of its expiry.
-        var isRecord = key.Name == ValueNames.Record;
-        if (formerMs == newMs && !isRecord)
+        // A record or a receipt can have been packed or unpacked without a change of its expiry.
+        var mayBePacked = key.Name == ValueNames.Record || (!isCached && Bookkeeping.IsKeyReceipt(key.Name));
+        if (formerMs == newMs && !mayBePacked)
             return;
         if (IsOwn(formerMs))
             own.Remove((formerMs, key));
-        if (IsOwn(newMs) && !(isRecord && resident.IsPacked(key.Key)))
+        if (IsOwn(newMs) && !(mayBePacked && resident.IsPacked(key)))
             own.Add((newMs, key));
     }
 

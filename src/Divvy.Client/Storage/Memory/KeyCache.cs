@@ -21,9 +21,9 @@ internal sealed class KeyCache(CacheBudget budget)
 
     public int LoadingCount => keys.Count - loaded.Count;
 
-    /// <summary>What is loaded to read a value: the value alone if it is a page, and otherwise its key without a name,
-    /// which stands for all other values of that key.</summary>
-    public static StateKey PartOf(StateKey value) => Bookkeeping.IsPage(value.Name) ? value : new(value.Key);
+    /// <summary>What is loaded to read a value: the value alone if it is a page or the receipt of an idempotency key,
+    /// and otherwise its key without a name, which stands for all other values of that key.</summary>
+    public static StateKey PartOf(StateKey value) => Bookkeeping.IsLoadedAlone(value.Name) ? value : new(value.Key);
 
     public CachedKey? Find(StateKey value) => keys.GetValueOrDefault(PartOf(value));
 

@@ -30,6 +30,9 @@ internal sealed class ResidentValues(int plainKeys = ShardStoreOptions.DefaultPl
     /// <summary>Has all values of the keys that are no objects. Null: this process has no such table.</summary>
     public ShardTable? Table { get; private set; }
 
+    /// <summary>The receipts of idempotency keys, which do not count as values of their key.</summary>
+    public ResidentReceipts Receipts { get; } = new();
+
     /// <summary>Called with a record and its expiry when another value of its key has turned it into an object.
     /// </summary>
     public Action<StateKey, long>? Unpacked { get; set; }
@@ -38,21 +41,27 @@ internal sealed class ResidentValues(int plainKeys = ShardStoreOptions.DefaultPl
     {
         get
         {
-            var others = Table?.Scan().Select(one => one.Key.Key).Distinct().Where(key => !plain.ContainsKey(key));
+            var stored = Table?.Scan(hasName: IsOfItsKey).Select(one => one.Key.Key);
+            var others = stored?.Distinct().Where(key => !plain.ContainsKey(key));
             return plain.Where(one => !one.Value.IsEmpty).Select(one => one.Key).Concat(others ?? packed?.Keys ?? []);
         }
     }
 
     /// <summary>The values that are objects.</summary>
-    public IEnumerable<(StateKey Key, StoredValue Value)> Objects =>
+    public IEnumerable<(StateKey Key, StoredValue Value)> Objects => Receipts.Objects.Concat(
         from key in plain
         from value in key.Value.All
-        select (new StateKey(key.Key, value.Name), value.Value);
+        select (new StateKey(key.Key, value.Name), value.Value));
 
-    public bool IsPacked(string key) => packed?.Contains(key) == true;
+    /// <summary>Whether a record or a receipt is packed.</summary>
+    public bool IsPacked(StateKey key) =>
+        IsOfItsKey(key.Name) ? packed?.Contains(key.Key) == true : Receipts.IsPacked(key);
 
     /// <inheritdoc cref="PackedValues.Expired"/>
-    public IEnumerable<(long AtMs, StateKey Key)> ExpiredRecords(long nowMs) => packed?.Expired(nowMs) ?? [];
+    public IEnumerable<(long AtMs, StateKey Key)> ExpiredRecords(long nowMs) =>
+        (packed?.Expired(nowMs) ?? []).Concat(Receipts.Expired(nowMs));
+
+    public StoredValue? Find(StateKey key) => IsOfItsKey(key.Name) ? Of(key.Key).Find(key.Name) : Receipts.Find(key);
 
     public NamedValues Of(string key)
     {
@@ -68,7 +77,9 @@ internal sealed class ResidentValues(int plainKeys = ShardStoreOptions.DefaultPl
     /// when that has the change too.</summary>
     public StoredValue? Set(StateKey key, StoredValue? value)
     {
-        Hold(key.Key);
+        if (!IsOfItsKey(key.Name))
+            return Receipts.Set(key, value);
+        Hold(key);
         ref var values = ref CollectionsMarshal.GetValueRefOrNullRef(plain, key.Key);
         if (Unsafe.IsNullRef(ref values))
             return SetOther(key, value);
@@ -81,9 +92,16 @@ internal sealed class ResidentValues(int plainKeys = ShardStoreOptions.DefaultPl
         return former;
     }
 
-    /// <summary>Stops reading a key from the table, which is about to change it.</summary>
-    public void Hold(string key)
+    /// <summary>Stops reading the key of a value from the table, which is about to change it.</summary>
+    public void Hold(StateKey value)
     {
+        if (!IsOfItsKey(value.Name))
+        {
+            Receipts.Hold(value);
+            return;
+        }
+
+        var key = value.Key;
         if (Table is null || !held.Add(key) || plain.ContainsKey(key))
             return;
         plain[key] = Of(key);
@@ -93,13 +111,14 @@ internal sealed class ResidentValues(int plainKeys = ShardStoreOptions.DefaultPl
     /// <summary>Adds a key while the shard is loaded from the table.</summary>
     public void Load(string key, NamedValues values)
     {
-        if (plain.Count < plainKeys || !IsSmall(values))
+        if (!values.IsEmpty && (plain.Count < plainKeys || !IsSmall(values)))
             plain[key] = values;
     }
 
     /// <summary>The table has all changes of the held keys. Those that need not be objects are left to it.</summary>
     public void Release()
     {
+        Receipts.Release();
         foreach (var key in held)
         {
             var values = plain[key];
@@ -117,6 +136,7 @@ internal sealed class ResidentValues(int plainKeys = ShardStoreOptions.DefaultPl
     public void Attach(ShardTable table)
     {
         Table = table;
+        Receipts.Attach(table);
         packed = null;
         recent = null;
         held.UnionWith(plain.Keys);
@@ -135,9 +155,12 @@ internal sealed class ResidentValues(int plainKeys = ShardStoreOptions.DefaultPl
         held.Clear();
         Table = null;
         recent = null;
-        foreach (var (key, value) in table.Scan().Where(one => !known.Contains(one.Key.Key)))
+        foreach (var (key, value) in table.Scan(hasName: IsOfItsKey).Where(one => !known.Contains(one.Key.Key)))
             Set(key, value);
+        Receipts.Detach();
     }
+
+    private static bool IsOfItsKey(string name) => !Bookkeeping.IsKeyReceipt(name);
 
     /// <summary>A large value shares its array with the table anyway.</summary>
     private static bool IsSmall(NamedValues values) => values.Only.Value is { } only

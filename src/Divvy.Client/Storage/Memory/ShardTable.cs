@@ -1,6 +1,7 @@
 using System.Text;
 using Divvy.Core.Keys;
 using Divvy.Rpc;
+using Divvy.StorageFormats;
 
 namespace Divvy.Client.Storage;
 
@@ -22,7 +23,7 @@ internal sealed class ShardTable(ILocalTable table, ShardClaim claim)
     public bool HasApplied(long sequence) =>
         table.StampOf(claim.Shard.Value).CompareTo((claim.Generation.Value, sequence)) >= 0;
 
-    /// <summary>Reads all values of a key, including expired ones.</summary>
+    /// <summary>Reads all values of a key but its receipts of idempotency keys, including expired ones.</summary>
     public NamedValues Read(string key)
     {
         var values = default(NamedValues);
@@ -33,13 +34,43 @@ internal sealed class ShardTable(ILocalTable table, ShardClaim claim)
         var first = TableKey.Of(KeyHash.Of(key), key, "");
         byte[] end = [.. first];
         end[^1]++;
-        table.Read(first, end, (found, content) =>
+        var hasReceipts = false;
+        table.Read(first, end, Add);
+        if (hasReceipts)
         {
-            if (ValueOf(content) is { } value)
-                values.Set(Encoding.UTF8.GetString(found[first.Length..]), value);
-            return true;
-        });
+            var afterReceipts = TableKey.Of(KeyHash.Of(key), key, Bookkeeping.KeyReceiptPrefix);
+            afterReceipts[^1]++;
+            table.Read(afterReceipts, end, Add);
+        }
+
         return values;
+
+        bool Add(ReadOnlySpan<byte> found, ReadOnlyMemory<byte> content)
+        {
+            var name = Encoding.UTF8.GetString(found[first.Length..]);
+            if (Bookkeeping.IsKeyReceipt(name))
+            {
+                hasReceipts = true;
+                return false;
+            }
+
+            if (ValueOf(content) is { } value)
+                values.Set(name, value);
+            return true;
+        }
+    }
+
+    /// <summary>Reads one value, expired or not.</summary>
+    public StoredValue? Read(StateKey key)
+    {
+        StoredValue? value = null;
+        var first = TableKey.Of(KeyHash.Of(key.Key), key.Key, key.Name);
+        table.Read(first, [.. first, 0], (_, content) =>
+        {
+            value = ValueOf(content);
+            return false;
+        });
+        return value;
     }
 
     /// <summary>Reads the shard's values from a hash on. The values of a key follow each other.</summary>

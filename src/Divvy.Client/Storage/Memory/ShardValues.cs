@@ -21,11 +21,15 @@ internal sealed class ShardValues(string shard, long maxBytes, ResidentValues re
     /// <summary>So many deletions are worth a batch of their own.</summary>
     private const int MaxWaitingDeletions = 64;
 
-    private readonly ExpiryIndex expiries = new(resident);
+    private readonly ExpiryIndex expiries = new(resident, isCached: cache is not null);
     private readonly List<WriteBatch> batches = [];
     private readonly FullStoreBackoff backoff = new();
     private WorkIndex? work;
+
+    /// <summary>Without the receipts of idempotency keys, which have a limit of their own.</summary>
     private long storedBytes;
+
+    private long receiptBytes;
 
     /// <summary>By how much the batches will change <see cref="storedBytes"/>.</summary>
     private long comingBytes;
@@ -48,7 +52,10 @@ internal sealed class ShardValues(string shard, long maxBytes, ResidentValues re
 
     public int Count { get; private set; }
 
-    public long Bytes => storedBytes;
+    public long Bytes => storedBytes + receiptBytes;
+
+    /// <summary>What counts towards the shard's limit.</summary>
+    public long LimitedBytes => storedBytes;
 
     /// <summary>How much of its limit the shard has taken.</summary>
     public int FillPercent => (int)Math.Min(100, 100.0 * storedBytes / Math.Max(1, Limit));
@@ -75,7 +82,7 @@ internal sealed class ShardValues(string shard, long maxBytes, ResidentValues re
             var inFlight = batches.Take(1).SelectMany(batch => batch.Changes.Keys);
             foreach (var key in expiries.Expired(lastNowMs).Select(expiry => expiry.Key).Concat(inFlight).ToList())
             {
-                if (Of(key).Find(key.Name) is { } stored && !stored.IsLive(lastNowMs))
+                if (Find(key) is { } stored && !stored.IsLive(lastNowMs))
                     Store(key, stored.ExpiringAt(ResidentValues.LongAgoMs));
             }
 
@@ -91,7 +98,7 @@ internal sealed class ShardValues(string shard, long maxBytes, ResidentValues re
     }
 
     public StoredValue? Read(StateKey key, long nowMs) =>
-        Of(key).Find(key.Name) is { } value && value.IsLive(nowMs) ? value : null;
+        Find(key) is { } value && value.IsLive(nowMs) ? value : null;
 
     /// <summary>The value as it will be, expired or not.</summary>
     public StoredValue? ReadAhead(StateKey key)
@@ -102,7 +109,7 @@ internal sealed class ShardValues(string shard, long maxBytes, ResidentValues re
                 return value;
         }
 
-        return Of(key).Find(key.Name);
+        return Find(key);
     }
 
     /// <summary>Whether a write of the value is queued or in flight.</summary>
@@ -186,7 +193,7 @@ internal sealed class ShardValues(string shard, long maxBytes, ResidentValues re
                 + " values, raise the limit, or set Divvy:Store:Loading to OnDemand.");
         }
 
-        if (space.Growth > 0 && cache?.Find(changes[0].Key.Key) is { } loaded
+        if (space.LimitedGrowth > 0 && cache?.Find(changes[0].Key.Key) is { } loaded
             && space.Exceeds(KeyCache.MaxKeyBytes, loaded.Bytes))
         {
             throw new ShardStoreException(
@@ -230,7 +237,7 @@ internal sealed class ShardValues(string shard, long maxBytes, ResidentValues re
         if (resident.Table is not null)
         {
             foreach (var change in first.Changes)
-                resident.Hold(change.Key.Key);
+                resident.Hold(change.Key);
         }
 
         return first;
@@ -326,7 +333,8 @@ internal sealed class ShardValues(string shard, long maxBytes, ResidentValues re
             }
 
             key = found.Key;
-            values.Set(found.Name, value);
+            if (!Bookkeeping.IsKeyReceipt(found.Name))
+                values.Set(found.Name, value);
             Tally(found, null, value);
         }
 
@@ -360,6 +368,15 @@ internal sealed class ShardValues(string shard, long maxBytes, ResidentValues re
             Store(part with { Name = name }, null);
     }
 
+    /// <summary>Removes the resident receipts of some keys from memory. No batch may change them.</summary>
+    public void ForgetReceipts(IReadOnlySet<string> keys)
+    {
+        foreach (var receipt in resident.Receipts.Keys.Where(one => keys.Contains(one.Key)).ToList())
+            Store(receipt, null);
+    }
+
+    private StoredValue? Find(StateKey key) => cache is null ? resident.Find(key) : Of(key).Find(key.Name);
+
     private NamedValues Of(StateKey value) =>
         cache is null ? resident.Of(value.Key) : cache.Find(value)?.Values ?? default;
 
@@ -373,7 +390,10 @@ internal sealed class ShardValues(string shard, long maxBytes, ResidentValues re
     {
         Count += (value is null ? 0 : 1) - (former is null ? 0 : 1);
         var growth = SpaceUse.RoomOf(key, value) - SpaceUse.RoomOf(key, former);
-        storedBytes += growth;
+        if (Bookkeeping.IsKeyReceipt(key.Name))
+            receiptBytes += growth;
+        else
+            storedBytes += growth;
         cache?.Resize(key, growth);
         if (cache is null && (former is null || value is null) && Bookkeeping.IsWork(key.Name))
             IndexWork(key, exists: value is not null);
@@ -412,7 +432,7 @@ internal sealed class ShardValues(string shard, long maxBytes, ResidentValues re
             var key = change.Key;
             batch.Changes.Add(change);
             // The writer holds the pages that exist already.
-            if (Bookkeeping.IsPage(key.Name))
+            if (Bookkeeping.IsLoadedAlone(key.Name))
                 cache?.AddNewPage(key);
             cache?.Find(key)!.Written = batch.Outcome.Task;
         }
@@ -421,7 +441,7 @@ internal sealed class ShardValues(string shard, long maxBytes, ResidentValues re
         batch.Bytes += write.Space.Bytes;
         if (write.Space.Demand > batch.Demand)
             batch.Demand = write.Space.Demand;
-        comingBytes += write.Space.Growth;
+        comingBytes += write.Space.LimitedGrowth;
         partialWrites--;
         return batch;
     }

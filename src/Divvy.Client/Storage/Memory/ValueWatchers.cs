@@ -1,8 +1,13 @@
+using Divvy.StorageFormats;
+
 namespace Divvy.Client.Storage;
 
 /// <summary>The callbacks that wait for changes of a shard's values. Use it under the shard's lock.</summary>
 internal sealed class ValueWatchers
 {
+    /// <summary>Stands for all values of a key that a method can read: states, collections and timers.</summary>
+    public const string AnyData = Bookkeeping.PagePrefix;
+
     private readonly Dictionary<StateKey, Action> watchers = [];
 
     public void Add(StateKey key, Action wake) => watchers[key] = watchers.GetValueOrDefault(key) + wake;
@@ -15,7 +20,14 @@ internal sealed class ValueWatchers
             watchers.Remove(key);
     }
 
-    public void Wake(StateKey key) => watchers.GetValueOrDefault(key)?.Invoke();
+    public void Wake(in Change change)
+    {
+        if (watchers.Count == 0)
+            return;
+        watchers.GetValueOrDefault(change.Key)?.Invoke();
+        if (change.Kind.IsData() || change.Kind == ValueKind.Timer)
+            watchers.GetValueOrDefault(change.Key with { Name = AnyData })?.Invoke();
+    }
 
     public void WakeAll()
     {

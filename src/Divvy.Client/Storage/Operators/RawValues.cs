@@ -16,7 +16,7 @@ internal sealed class RawValues(OpenShards shards)
     public async Task<bool> WriteAsync(StateKey key, StoredValue? value, CancellationToken cancellationToken)
     {
         var shard = shards.Require(KeyHash.Of(key.Key));
-        var page = Bookkeeping.IsPage(key.Name) ? shard.Loader?.Take([key], isUse: false) : null;
+        var page = Bookkeeping.IsLoadedAlone(key.Name) ? shard.Loader?.Take([key], isUse: false) : null;
         try
         {
             await (page?.Loaded ?? Task.CompletedTask).ConfigureAwait(false);

@@ -247,7 +247,7 @@ internal sealed class Committer(
             foreach (var change in batch.Changes)
             {
                 var key = change.Key;
-                watchers.Wake(key);
+                watchers.Wake(change);
                 follower?.NoteStored(key);
                 if (change.Value?.DueMs is not { } dueMs || change.Kind == ValueKind.Application)
                     continue;

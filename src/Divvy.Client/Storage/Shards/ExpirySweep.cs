@@ -43,7 +43,8 @@ internal sealed class ExpirySweep(OpenShard shard, KeyLoader loader, TimeProvide
             .ConfigureAwait(false);
         if (page.Entries.Count > 0)
         {
-            var hold = loader.Take([.. page.Entries.Select(entry => entry.Key.Key).Distinct()], isUse: false);
+            var parts = page.Entries.Select(entry => KeyCache.PartOf(entry.Key)).Distinct();
+            var hold = loader.Take([.. parts], isUse: false);
             try
             {
                 await hold.Loaded.ConfigureAwait(false);

@@ -139,6 +139,7 @@ internal sealed class ShardArrival(EngineClient client, ShardStoreOptions option
         ShardContext shard, ShardValues values, List<string> keys, WriteStamp own, CancellationToken cancellationToken)
     {
         var claim = ShardClaim.Of(shard);
+        values.ForgetReceipts(keys.ToHashSet());
         foreach (var some in keys.Where(key => shard.Range.Contains(KeyHash.Of(key))).Chunk(ReadSize))
         {
             var page = await client.AwaitAsync(

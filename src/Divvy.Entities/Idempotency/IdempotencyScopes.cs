@@ -1,0 +1,15 @@
+using Microsoft.AspNetCore.Http;
+
+namespace Divvy.Entities;
+
+/// <summary>Declarations of the caller for <c>WithIdempotencyKey</c>.</summary>
+public static class IdempotencyScopes
+{
+    /// <summary>The caller is the signed-in user in its tenant, whatever other claims, headers and cookies a request
+    /// has. A request without a signed-in user fails.</summary>
+    public static Func<HttpContext, string?> SignedInUser { get; } = context => RequestCaller.HasSubject(context.User)
+        ? RequestCaller.IdentityOf(context)
+        : throw new InvalidOperationException(
+            "IdempotencyScopes.SignedInUser needs a login with one of the claims sub, NameIdentifier, oid, Name,"
+                + " client_id and appid. Call RequireAuthorization, or pass your own function to WithIdempotencyKey.");
+}

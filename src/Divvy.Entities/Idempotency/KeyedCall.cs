@@ -1,0 +1,128 @@
+using Divvy.Client.Storage;
+using Divvy.Entities.Protocol;
+using Google.Protobuf;
+
+namespace Divvy.Entities;
+
+/// <summary>What the idempotency key of a call decides at its entity: whether the method runs, and with which seed (E5
+/// and E37 in docs/design/entities.md).</summary>
+internal sealed class KeyedCall : IDisposable
+{
+    private readonly EntityTurn turn;
+    private readonly EntityRequest request;
+    private readonly KeyReceipt receipt;
+    private readonly ReceivedCall received;
+    private readonly KeySeed seed;
+
+    /// <summary>The hash that the call had when its seed was stored, perhaps in the types of another version.</summary>
+    private ByteString? firstHash;
+
+    public KeyedCall(EntityTurn turn, EntityRequest request, Once once)
+    {
+        this.turn = turn;
+        this.request = request;
+        Once = once;
+        receipt = new(turn, once.Name);
+        received = new(request.Call.Invocation, hasContext: once.IsOfRequest);
+        seed = new(turn, request, once, receipt, received);
+    }
+
+    public Once Once { get; }
+
+    /// <inheritdoc cref="ITurnSource.Seed"/>
+    public long Seed { get; private set; }
+
+    /// <inheritdoc cref="ITurnSource.SeedFailure"/>
+    public ShardStoreException? SeedFailure { get; private set; }
+
+    /// <inheritdoc cref="ITurnSource.Content"/>
+    public ByteString Content => firstHash ?? received.Hash;
+
+    /// <inheritdoc cref="KeyReceipt.IsCompact"/>
+    public bool IsCompact => receipt.IsCompact;
+
+    /// <summary>A method needs no stored seed once it has ended without using one, until it does use one.</summary>
+    private bool NeedsStoredSeed => turn is { IsResumed: false, Method: { IsReadOnly: false } method }
+        && (!IsCompact || turn.Context.UsesSeed.GetValueOrDefault(method, true));
+
+    public static EntityReply Reused() =>
+        EntityReply.Failed(Outcome.KeyReused, "The idempotency key was used for another request.");
+
+    /// <summary>Loads the receipt, and stores a seed if the method may need it.</summary>
+    public async Task PrepareAsync()
+    {
+        await receipt.LoadAsync(mayCreate: true).ConfigureAwait(false);
+        if (NeedsStoredSeed)
+            SeedFailure = await seed.StoreAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>Loads the receipt for <see cref="HasReceipt"/>.</summary>
+    public Task LoadAsync() => receipt.LoadAsync(mayCreate: false);
+
+    public bool HasReceipt(scoped in ShardView view) => receipt.Find(view) is not null;
+
+    /// <summary>Null: the method runs. Otherwise the reply.</summary>
+    /// <param name="view">The entity's values.</param>
+    /// <param name="formerSeed">That of an interrupted run.</param>
+    public EntityReply? Begin(scoped in ShardView view, long? formerSeed)
+    {
+        var first = receipt.Find(view);
+        Seed = formerSeed ?? first?.Seed ?? seed.Derive();
+        SeedFailure = first is null && !turn.IsResumed
+            ? SeedFailure ?? new(ShardStoreFailure.Unavailable, "The idempotency key has no stored seed yet.")
+            : null;
+        if (first?.Reply is { } reply)
+            return received.Matches(first, turn) ? Recall(reply) : Reused();
+        if (first is not null && received.Matches(first, turn))
+            firstHash = first.RequestHash;
+        else if (first?.OwnsJournal == true && view.Ahead(seed.JournalKey) is not null)
+            return Reused();
+        if (turn.IsResumed)
+            return null;
+        return (first is null ? receipt.RejectIfFull() : null) ?? AskForCheck(view);
+    }
+
+    public void StoreWithJournal(ShardTransaction transaction) => seed.BindToCall(transaction);
+
+    public void NoteSeedUse() => turn.Context.UsesSeed[turn.Method!] = true;
+
+    /// <summary>A call that has failed leaves no receipt, so it can be made again.</summary>
+    public void End(EntityReply reply)
+    {
+        if (!reply.HasChanged)
+            return;
+        if (!turn.Context.UsesSeed.ContainsKey(turn.Method!))
+            turn.Context.UsesSeed.TryAdd(turn.Method!, false);
+        var kept = received.Identify(new() { Reply = reply, Once = Once }, turn);
+        var expiresMs = receipt.ExpiryAfter(turn.Context.Options.IdempotencyRetention);
+        turn.Changes.KeyReceipt = transaction => receipt.Store(transaction, kept, expiresMs);
+    }
+
+    public void Dispose() => receipt.Dispose();
+
+    /// <summary>A retry can find the receipt of its own first attempt.</summary>
+    private EntityReply Recall(EntityReply stored)
+    {
+        var reply = EntityReply.Recall(stored);
+        reply.IsRepeat = Once.IsOfRequest && !request.IsRetry;
+        return reply;
+    }
+
+    /// <summary>The endpoint may have kept records until recently, and then its calls have left no receipt. The seed
+    /// makes any such call that is still to come use the key, so the caller has to look for a record only once.
+    /// </summary>
+    private EntityReply? AskForCheck(scoped in ShardView view)
+    {
+        if (!Once.IsOfRequest || Once.IsChecked)
+            return null;
+        var hasOlderCallers = turn.Context.Transport.OlderInstances.MayNeedRecords;
+        if (!hasOlderCallers && !RequestMark.Exists(turn, view))
+            return null;
+        turn.Changes.KeyReceipt = transaction =>
+        {
+            if (!seed.Store(transaction) && receipt.Find(transaction) is null)
+                throw new ShardStoreException(ShardStoreFailure.Unavailable, "The key has found no room.");
+        };
+        return new() { Outcome = Outcome.NeedsCheck, HasOlderCallers = hasOlderCallers };
+    }
+}

@@ -14,6 +14,9 @@ internal static class Bookkeeping
     /// store them in the same rows, and do not load them with their key.</summary>
     public const string KeyReceiptPrefix = $"{PagePrefix}~";
 
+    /// <summary>Ends the name of the value that an entity needs to read those receipts.</summary>
+    public const string KeySecret = "~secret";
+
     /// <summary><see cref="IsWork"/> as a regular expression, for the index of an engine. Databases have stored it.
     /// </summary>
     public const string WorkPattern = "^~divvy/[^/]*/(out/|effect:|parked/|bundle:$)";
@@ -29,6 +32,10 @@ internal static class Bookkeeping
     public static bool IsPage(string name) => IsLoadedAlone(name) && !IsKeyReceipt(name);
 
     public static bool IsKeyReceipt(string name) => name.StartsWith(KeyReceiptPrefix, StringComparison.Ordinal);
+
+    /// <summary>Whether a value counts towards the limit of idempotency keys, and not towards that of values.</summary>
+    public static bool IsOfKeys(string name) => IsKeyReceipt(name)
+        || (name.EndsWith($"/{KeySecret}", StringComparison.Ordinal) && ValueKinds.Of(name) == ValueKind.Once);
 
     /// <summary>Whether a value is unfinished work that operators count (<see cref="WorkItem"/>).</summary>
     public static bool IsWork(string name)

@@ -49,6 +49,8 @@ public sealed class KeyAtEntityTests
         (await PostAsync(world, "/boxes/c/region?region=eu")).ShouldBe("200 1");
         (await PostAsync(world, "/boxes/c/region?region=eu")).ShouldBe("200 1");
         (await PostAsync(world, "/boxes/c/region?region=us")).ShouldMatch("^422 .*KeyReused");
+        (await PostAsync(world, "/boxes/d/add?amount=1")).ShouldBe("200 1");
+        (await PostAsync(world, "/boxes/d/as-user")).ShouldMatch("^422 .*KeyReused");
     }
 
     [Fact]
@@ -86,6 +88,7 @@ public sealed class KeyAtEntityTests
     [InlineData("wait-first", "follows a wait", 0)]
     [InlineData("other", "it calls Cashbox/other.Add", 0)]
     [InlineData("class", "it calls Probe/", 0)]
+    [InlineData("own-key", "has a key of its own", 0)]
     [InlineData("new-id", "it uses NewId", 0)]
     [InlineData("store", "it writes to the ShardStore", 0)]
     public async Task Handler_ThatDoesMore_FailsWithOrWithoutAKey(string path, string reason, int sum)
@@ -124,16 +127,43 @@ public sealed class KeyAtEntityTests
         (await CashboxOf(world, "a").SumAsync()).ShouldBe(5);
     }
 
-    [Fact]
-    public async Task Login_WithoutAKnownClaim_NeedsADeclaration_WhichNeverMergesUsers()
+    [Theory]
+    [InlineData("add?amount=1", "Login: uid=ann", "Login: uid=ann,exp=2", "Login: uid=bob")]
+    [InlineData("add?amount=1", "Login: client_id=web,email=a", "Login: client_id=web,email=a,jti=2", "Login: client_id=web,email=b")]
+    [InlineData("add?amount=1", "Authorization: Bearer ann", "Authorization: Bearer ann", "Authorization: Bearer bob")]
+    [InlineData("declared", "Login: uid=ann", "Login: uid=ann,exp=2", "Login: uid=bob")]
+    [InlineData("recorded", "Login: client_id=web,email=a", "Login: client_id=web,email=a,jti=2", "Login: client_id=web,email=b")]
+    public async Task Caller_ThatNoKnownClaimNames_NeverGetsTheResultOfAnother(string path, string first, string repeat, string other)
     {
         await using var world = await StartAsync();
 
-        (await PostAsync(world, "/boxes/a/add?amount=1", "Login: uid=ann")).ShouldMatch("^500 .*Declare the caller");
-        (await PostAsync(world, "/boxes/a/declared", "Login: uid=ann")).ShouldBe("200 1");
-        (await PostAsync(world, "/boxes/a/declared", "Login: uid=ann,exp=2")).ShouldBe("200 1");
-        (await PostAsync(world, "/boxes/a/declared", "Login: uid=bob")).ShouldBe("200 2");
-        (await PostAsync(world, "/boxes/a/declared", "Login: sub=cy")).ShouldBe("200 3");
+        (await PostAsync(world, $"/boxes/a/{path}", first)).ShouldBe("200 1");
+        (await PostAsync(world, $"/boxes/a/{path}", repeat)).ShouldBe("200 1");
+        (await PostAsync(world, $"/boxes/a/{path}", other)).ShouldStartWith("422");
+    }
+
+    [Fact]
+    public async Task Repeat_ThatIsRejected_GetsItsProblem_WhateverAFilterDoesWithTheResult()
+    {
+        await using var world = await StartAsync();
+
+        (await PostAsync(world, "/boxes/a/wrapped?amount=1")).ShouldBe("""200 {"data":1}""");
+        (await PostAsync(world, "/boxes/a/wrapped?amount=2")).ShouldMatch("^422 {.*KeyReused.*}$");
+    }
+
+    [Fact]
+    public async Task Request_DoesNotEndBeforeItsCall_EvenIfItsHandlerDoes()
+    {
+        await using var world = await StartAsync();
+        await Web.PostAsync(world.Cluster.Instances[0], "/boxes/a/general", "other");
+        var held = world.Script.Hold("add 5");
+
+        var response = PostAsync(world, "/boxes/a/unawaited");
+        await world.EnteredAsync("add 5");
+        response.IsCompleted.ShouldBeFalse();
+        held.SetResult();
+
+        (await response, await CashboxOf(world, "a").SumAsync()).ShouldBe(("202 ", 7));
     }
 
     [Fact]
@@ -184,6 +214,46 @@ public sealed class KeyAtEntityTests
         (await CashboxOf(world, "a").SumAsync()).ShouldBe(5);
     }
 
+    [Theory]
+    [InlineData("renamed", true, "^200 5$")]
+    [InlineData("renamed", false, "^422 ")]
+    [InlineData("signed", true, "^200 5$")]
+    [InlineData("signed", false, "^200 5$")]
+    public async Task Switch_ThatAlsoChangesTheMethodOrTheBuiltInCaller_HasOneEffect(string path, bool isFormerFirst, string expected)
+    {
+        await using var world = await StartAsync();
+        string[] current = ["Login: sub=ann"];
+        string[] former = [.. current, Former];
+
+        (await PostAsync(world, $"/boxes/a/{path}", isFormerFirst ? former : current)).ShouldBe("200 5");
+
+        (await PostAsync(world, $"/boxes/a/{path}", isFormerFirst ? current : former)).ShouldMatch(expected);
+        (await CashboxOf(world, "a").SumAsync()).ShouldBe(5);
+    }
+
+    [Fact]
+    public async Task Request_WithARecord_FindsItsKeyAtTheEntity_AlsoInALaterAttempt()
+    {
+        await using var world = await StartAsync();
+        (await PostAsync(world, "/boxes/a/audited")).ShouldBe("200 5");
+        world.Script.Fail("audited");
+        (await PostAsync(world, "/boxes/a/audited", Former)).ShouldStartWith("500");
+        world.Script.Steps.Clear();
+
+        (await PostAsync(world, "/boxes/a/audited", Former)).ShouldBe("200 5");
+
+        (await CashboxOf(world, "a").SumAsync(), await CashboxOf(world, "audit").SumAsync()).ShouldBe((5, 1));
+    }
+
+    [Fact]
+    public async Task Request_ToAnotherPath_IsNotTakenForARepeat()
+    {
+        await using var world = await StartAsync();
+        (await PostAsync(world, "/boxes/a/add?amount=1")).ShouldBe("200 1");
+
+        (await PostAsync(world, "/boxes/a/general")).ShouldBe("200 3");
+    }
+
     [Fact]
     public async Task Request_BesideAnOlderRelease_HasARecord()
     {
@@ -197,21 +267,6 @@ public sealed class KeyAtEntityTests
         var record = (await world.ExportAsync()).Where(one => one.Key.Name == ValueNames.Record).ShouldHaveSingleItem();
         RequestRecord.Parser.ParseFrom(record.Value!.Value.Span).Response.ShouldNotBeNull();
         (await Web.PostAsync(owner, "/boxes/a/add?amount=5")).ShouldBe("200 5");
-    }
-
-    [Theory]
-    [InlineData("")]
-    [InlineData(Former)]
-    public async Task Request_ThatStartsWorkAndWaits_GivesItsRepeatTheOutcome(string form)
-    {
-        await using var world = await StartAsync();
-        string[] headers = form is "" ? [] : [form];
-        (await PostAsync(world, "/boxes/a/start", headers)).ShouldBe("202 ");
-
-        await CashboxOf(world, "job").CloseAsync("paid");
-
-        (await PostAsync(world, "/boxes/a/start", headers)).ShouldBe("200 \"paid\"");
-        (await CashboxOf(world, "a").SumAsync()).ShouldBe(1);
     }
 
     [Fact]
@@ -248,18 +303,35 @@ public sealed class KeyAtEntityTests
                 return sum;
             });
             group.MapPost("/take", (string id, long amount) => entities.Get<Cashbox>(id).TryTakeAsync(amount));
-            group.MapPost("/start", async (string id) =>
-            {
-                await Add(id);
-                return await entities.Get<Cashbox>("job").WaitForOutcomeAsync(TimeSpan.Zero) is { } outcome ? Results.Ok(outcome) : Results.Accepted();
-            });
         }
+
+        var former = routes.MapGroup("/boxes/{id}").RequireHost("former").WithIdempotencyKey();
+        former.MapPost("/renamed", (string id) => entities.Get<Cashbox>(id).AddAsync(5));
+        boxes.MapPost("/renamed", (string id) => entities.Get<Cashbox>(id).FillAsync(5));
+        former.MapPost("/signed", (string id) => entities.Get<Cashbox>(id).AddAsync(5)).WithIdempotencyKey(IdempotencyScopes.SignedInUser);
+        boxes.MapPost("/signed", (string id) => entities.Get<Cashbox>(id).AddAsync(5));
+        former.MapPost("/audited", async (string id, Script script) =>
+        {
+            await Add("audit");
+            await script.RunAsync("audited", default);
+            return await entities.Get<Cashbox>(id).AddAsync(5);
+        });
+        boxes.MapPost("/audited", (string id) => entities.Get<Cashbox>(id).AddAsync(5));
 
         boxes.MapPost("/remove", (string id) => entities.Get<Cashbox>(id).RemoveAsync());
         boxes.MapPost("/body", (string id, Payment payment) => entities.Get<Cashbox>(id).AddAsync(payment.Amount));
         boxes.MapPost("/region", (string id, string region) => entities.For(EntityCallContext.Empty.With("region", region)).Get<Cashbox>(id).AddAsync(1));
+        boxes.MapPost("/as-user", (string id) => entities.For(new EntityCallContext { User = "ann" }).Get<Cashbox>(id).AddAsync(1));
         boxes.MapPost("/parsed", (Guid id) => entities.Get<Cashbox>(id).AddAsync(1));
         boxes.MapPost("/declared", Add).WithIdempotencyKey(_ => null);
+        boxes.MapPost("/recorded", Add).WithIdempotencyKey().WithIdempotencyKey(IdempotencyScopes.SignedInUser);
+        boxes.MapPost("/wrapped", (string id, long amount) => entities.Get<Cashbox>(id).AddAsync(amount))
+            .AddEndpointFilter(async (context, next) => Results.Ok(new { Data = await next(context) }));
+        boxes.MapPost("/unawaited", (string id) =>
+        {
+            _ = entities.Get<Cashbox>(id).AddAsync(5);
+            return Results.Accepted();
+        });
         boxes.MapPost("/general", AddTwiceAsync).WithIdempotencyKey();
         boxes.MapPost("/filtered", Add).AddEndpointFilter(async (context, next) =>
         {
@@ -274,6 +346,7 @@ public sealed class KeyAtEntityTests
         boxes.MapPost("/wait-first", async (string id) => $"{await entities.Get<Cashbox>(id).WaitForOutcomeAsync(TimeSpan.Zero)}{await Add(id)}");
         boxes.MapPost("/other", () => Add("other"));
         boxes.MapPost("/class", (string id) => entities.Get<Probe>(id).AppendAsync("x"));
+        boxes.MapPost("/own-key", (string id) => entities.Get<Cashbox>(id).WithIdempotencyKey($"{Guid.NewGuid()}").AddAsync(1));
         boxes.MapPost("/new-id", (string id) => entities.Get<Cashbox>(id).EchoAsync($"{entities.NewId()}"));
         boxes.MapPost("/store", (string id, ShardStore store) => store.SetAsync(id, 1)).RequireShard("id");
         routes.MapControllers().WithIdempotencyKey();

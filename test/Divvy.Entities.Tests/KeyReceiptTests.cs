@@ -94,6 +94,55 @@ public sealed class KeyReceiptTests(Postgres postgres) : IClassFixture<Postgres>
     }
 
     [Fact]
+    public async Task Keys_OfManyEntities_ReachTheirOwnLimit_AndNotThatOfValues()
+    {
+        await using var world = await StartAsync(
+            options => options.MaxIdempotencyBytes = 40_000, more: services => services.AddShardStore(World.Space, store => store.MaxBytes = 1 << 20));
+        var rejected = 0;
+
+        for (var number = 0; number < 300; number++)
+        {
+            var box = world.ClientFor($"{number}").Get<Cashbox>($"{number}").WithIdempotencyKey("one");
+            rejected += await Record.ExceptionAsync(() => box.EchoAsync("a")) is EntityException { Failure: EntityFailure.Overloaded } ? 1 : 0;
+        }
+
+        rejected.ShouldBeGreaterThan(50);
+        (await world.ClientFor("1").Get<Cashbox>("1").AddAsync(1)).ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task Keys_ThatHaveMovedWithTheirShard_StillCount()
+    {
+        await using var world = await StartAsync(options => options.MaxIdempotencyBytes = 20_000);
+        var other = world.KeyAwayFrom("hot");
+        for (var number = 0; number < 150; number++)
+            await AddAsync(world, "hot", number);
+        await world.Cluster.MoveAsync("hot");
+        for (var number = 0; number < 40; number++)
+            await AddAsync(world, other, number);
+
+        await Eventually.Until(
+            async () =>
+            {
+                await world.AdvanceAsync(TimeSpan.FromSeconds(1));
+                return ShardOf(world, other).Context.KeySpace.Bytes > 15_000;
+            },
+            "the count of the moved shard");
+    }
+
+    [Fact]
+    public async Task Calls_ThatThrow_TakeNoSpace()
+    {
+        await using var world = await StartAsync();
+        world.Script.Fail("add 1");
+
+        for (var number = 0; number < 10; number++)
+            await Should.ThrowAsync<EntityException>(AddAsync(world, "a", number));
+
+        (await world.ExportAsync()).Count(one => Bookkeeping.IsKeyReceipt(one.Key.Name)).ShouldBe(1);
+    }
+
+    [Fact]
     public async Task Deletion_LeavesNothingFromWhichAResultCanBeRead()
     {
         await using var world = await StartAsync();

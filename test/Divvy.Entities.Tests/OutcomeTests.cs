@@ -1,4 +1,5 @@
 using Divvy.Client.AspNetCore;
+using Divvy.Client.Calls;
 using Divvy.Client.Storage;
 using Divvy.Entities.Tests.Fixtures;
 using Divvy.Testing;
@@ -86,6 +87,61 @@ public sealed class OutcomeTests
 
         using var gone = await response.Within("the response");
         $"{(int)gone.StatusCode} {await gone.Content.ReadAsStringAsync()}".ShouldMatch("(?s)^410 .*was deleted");
+    }
+
+    [Fact]
+    public async Task Deletion_EndsAWait_AlsoIfTheMethodHasAResultWithoutAState()
+    {
+        await using var world = await StartAsync();
+        await CashboxOf(world, "a").AddAsync(3);
+        var emptied = CashboxOf(world, "a").WaitForEmptiedAsync(forever);
+        await world.EnteredAsync("emptied", times: 2);
+
+        await CashboxOf(world, "a").RemoveAsync();
+
+        (await Should.ThrowAsync<EntityException>(emptied)).Failure.ShouldBe(EntityFailure.Deleted);
+    }
+
+    [Fact]
+    public async Task Event_WakesAWait()
+    {
+        await using var world = await World.StartAsync(2, more: services => services.AddEntity<Herald>());
+        var herald = world.ClientFor("a").Get<Herald>("a");
+        var announced = herald.WaitForAnnouncedAsync(forever);
+        await world.EnteredAsync("announced", times: 2);
+
+        await herald.AnnounceAsync();
+
+        (await announced.WaitAsync(TimeSpan.FromSeconds(15))).ShouldNotBeNull();
+    }
+
+    [Fact]
+    public async Task Waits_LeaveRoomForOtherCalls_AtAnyLimit()
+    {
+        await using var world = await World.StartAsync(
+            2, more: services => services.AddEntity<Cashbox>().ConfigureAll<ShardCallOptions>(calls => calls.MaxCallsTaken = 40));
+        var box = ClientOf(world.Cluster.Instances.First(one => one != world.Cluster.OwnerOf("a"))).Get<Cashbox>("a");
+        var waits = Enumerable.Range(1, 60).Select(least => box.WaitForReachedAsync(least, forever)).ToList();
+        var polls = world.Cluster.OwnerOf("a").Services.GetRequiredKeyedService<EntityHost>(World.Space).Shards.First().Context.Polls;
+
+        await box.AddAsync(60).WaitAsync(TimeSpan.FromSeconds(15));
+
+        (await Task.WhenAll(waits).Within("the outcomes")).ShouldAllBe(sum => sum == 60);
+        Enumerable.Range(0, 40).Count(_ => polls.Enter()).ShouldBeLessThanOrEqualTo(30);
+    }
+
+    [Fact]
+    public async Task Worker_ThatBeginsItsWaitAgain_DoesNotHoldUpTheStop()
+    {
+        await using var world = await StartAsync();
+        var instance = world.Cluster.Instances[0];
+        var lifetime = instance.Services.GetRequiredService<IHostApplicationLifetime>();
+        lifetime.StopApplication();
+
+        var late = ClientOf(instance).Get<Probe>("a").ReadEventsAsync().FirstAsync().AsTask();
+
+        late.IsCompleted.ShouldBeFalse();
+        await Should.ThrowAsync<OperationCanceledException>(late);
     }
 
     [Fact]

@@ -266,7 +266,7 @@ public sealed class RequestTests
         for (var request = 0; request < 40; request++)
             (await Web.PostAsync(world.Cluster.Instances[0], path, $"key-{request}")).ShouldBe($"200 {request + 1}");
 
-        (await world.ValuesAsync("hot", ValueKind.Once, type)).Keys.ShouldBe(type is "" ? [] : ["~request-Append"]);
+        (await world.ValuesAsync("hot", ValueKind.Once, type)).Keys.ShouldBe(type is "" ? [] : ["~request"]);
         (await world.ValuesAsync("hot", ValueKind.Slot)).Count.ShouldBeLessThanOrEqualTo(1);
     }
 

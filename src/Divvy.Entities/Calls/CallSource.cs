@@ -98,7 +98,7 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
     {
         if (turn.IsReadOnly || !(HasKey || once is { KeyName: not "" }))
             return null;
-        key = new(turn, request, HasKey ? once! : new() { Name = once!.KeyName, IsOfRequest = true, IsChecked = true });
+        key = new(turn, request, HasKey ? once! : KeyOfRequest(once!));
         return HasKey ? key.PrepareAsync() : key.LoadAsync();
     }
 
@@ -155,6 +155,15 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
         return call.Generation < recorded.Generation
             || (call.Generation == recorded.Generation && call.Sequence < recorded.Sequence);
     }
+
+    private static Once KeyOfRequest(Once recorded) => new()
+    {
+        Name = recorded.KeyName,
+        Path = recorded.Path,
+        Credentials = recorded.Credentials,
+        IsOfRequest = true,
+        IsChecked = true,
+    };
 
     private static EntityReply Obsolete() => new(
         EntityReply.Failed(Outcome.Unavailable, "A later call of the same caller has arrived before this one."))

@@ -91,30 +91,10 @@ public readonly struct EntityInvocation
                     + " other entity send a message when it has the outcome.");
         }
 
-        using var scope = new WaitScope(call.Transport, cancellationToken);
-        call.Transport.StepInterceptor?.NoteWait(scope.Token);
-        var wait = call with { Operation = (_, token) => new OutcomeWait(call, timeout).RunAsync(token) };
-        var hasEnded = false;
-        try
-        {
-            var reply = await scope.AwaitAsync(SendWaitAsync(wait, scope.Token)).ConfigureAwait(false);
-            hasEnded = !reply.IsEmpty && (reply.IsDone || reply.IsFault);
-            return reply.IsEmpty
-                ? default
-                : await ResultOfAsync<TResult>(call, reply, cancellationToken).ConfigureAwait(false);
-        }
-        finally
-        {
-            if (!hasEnded)
-                KeyedRequest.NoteOpenWait();
-        }
-    }
-
-    /// <summary>It is asynchronous, so that a token that is cancelled already fails the task.</summary>
-    private static async ValueTask<EntityReply> SendWaitAsync(OutgoingCall wait, CancellationToken cancellation)
-    {
-        cancellation.ThrowIfCancellationRequested();
-        return await wait.SendAsync(cancellation).ConfigureAwait(false);
+        var reply = await new OutcomeCall(call, timeout).RunAsync(cancellationToken).ConfigureAwait(false);
+        return reply.IsEmpty
+            ? default
+            : await ResultOfAsync<TResult>(call, reply, cancellationToken).ConfigureAwait(false);
     }
 
     private static async ValueTask<TResult> ResultOfAsync<TResult>(

@@ -89,6 +89,8 @@ internal sealed class EntityTransport : IReplyPolicy, IDisposable
 
     public int MaxMessageBytes => calls.Options.MaxMessageBytes;
 
+    public int MaxCallsTaken => calls.Options.MaxCallsTaken;
+
     /// <summary>As many of the first items as one request or reply carries, and at least one.</summary>
     public List<T> TakeBatch<T>(IEnumerable<T> items, Func<T, int> sizeOf, int maxCount = MaxBatch)
     {
@@ -222,13 +224,14 @@ internal sealed class EntityTransport : IReplyPolicy, IDisposable
 
     /// <summary>Asks each owner for its protocol, once in the life of this process, so that
     /// <see cref="OlderInstances"/> does not depend on the traffic so far.</summary>
-    public Task GreetOwnersAsync() => greeting ?? LazyInitializer.EnsureInitialized(ref greeting, AskOwnersAsync);
+    public Task GreetOwnersAsync() =>
+        greeting ?? LazyInitializer.EnsureInitialized(ref greeting, () => AskOwnersAsync(countsKeys: false));
 
     /// <summary>Asks each owner about itself. A reply is null if its owner has not responded within a second.</summary>
-    public Task<EntityReply?[]> AskOwnersAsync()
+    public Task<EntityReply?[]> AskOwnersAsync(bool countsKeys)
     {
         var owners = calls.Router.Table.Entries.Where(entry => entry.Address is not null);
-        return Task.WhenAll(owners.DistinctBy(entry => entry.Address).Select(entry => GreetAsync(entry.Shard)));
+        return Task.WhenAll(owners.DistinctBy(one => one.Address).Select(one => GreetAsync(one.Shard, countsKeys)));
     }
 
     /// <summary>Waits for events. The subscribers of an entity that have seen the same events share one call.</summary>
@@ -337,12 +340,12 @@ internal sealed class EntityTransport : IReplyPolicy, IDisposable
     }
 
     /// <summary>Every version responds to a request for the page of keys after the last hash.</summary>
-    private async Task<EntityReply?> GreetAsync(ShardId shard)
+    private async Task<EntityReply?> GreetAsync(ShardId shard, bool countsKeys)
     {
         using var patience = new SafeTimeout(greetFor, Time);
         try
         {
-            var request = new EntityRequest { ListFrom = $"{ulong.MaxValue:x16}", ListLimit = 1 };
+            var request = new EntityRequest { ListFrom = $"{ulong.MaxValue:x16}", ListLimit = 1, CountsKeys = countsKeys };
             var reply = await SendListAsync(shard, request, patience.Token).ConfigureAwait(false);
             OlderInstances.ObserveOwner(reply.Protocol);
             return reply;

@@ -34,6 +34,9 @@ internal readonly record struct OutgoingCall(
     /// <summary>Its number among its run's calls of the same method of the same entity.</summary>
     public int Ordinal { get; init; }
 
+    /// <summary>Its request has made no other change at that entity.</summary>
+    public bool IsFirstChange { get; init; }
+
     /// <summary>The entity, as the chain of a call names it.</summary>
     public string Target => $"{Transport.Namespace}/{Type}/{Key}";
 

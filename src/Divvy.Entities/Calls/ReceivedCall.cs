@@ -7,8 +7,8 @@ namespace Divvy.Entities;
 
 /// <summary>Identifies the method and the arguments of a call at its owner, whichever version has sent it.</summary>
 /// <param name="invocation">The call, in its stored form.</param>
-/// <param name="hasContext">Whether the values of its context count too.</param>
-internal sealed class ReceivedCall(Invocation invocation, bool hasContext = false)
+/// <param name="request">The key of the HTTP request whose only call it is; null: it is another call.</param>
+internal sealed class ReceivedCall(Invocation invocation, Once? request = null)
 {
     private const int SeedBytes = 1 + sizeof(long);
 
@@ -16,15 +16,19 @@ internal sealed class ReceivedCall(Invocation invocation, bool hasContext = fals
 
     public ByteString Hash => field ??= invocation.ToReceiptHash();
 
+    /// <summary>A repeat gets its result without passing the entity's filters, so it must have the same context.
+    /// </summary>
     private ulong ContextDigest
     {
         get
         {
-            if (!hasContext || invocation.Context is not { Values.Count: > 0 } context)
-                return 0;
-            var entries = context.Values.OrderBy(one => one.Key, StringComparer.Ordinal)
-                .Select(one => $"{one.Key.Length}:{one.Key}{one.Value.Length}:{one.Value}");
-            return KeyHash.Of(string.Concat(entries)) | 1;
+            if (request is null || invocation.Context is not { } context)
+                return request?.Credentials ?? 0;
+            if (context is { HasTenant: false, HasUser: false, Values.Count: 0 })
+                return request.Credentials;
+            var values = context.Values.OrderBy(one => one.Key, StringComparer.Ordinal);
+            string[] parts = [context.Tenant, context.User, .. values.SelectMany(one => new[] { one.Key, one.Value })];
+            return KeyHash.Of($"{request.Credentials}/{string.Concat(parts.Select(one => $"{one.Length}:{one}"))}") | 1;
         }
     }
 
@@ -40,6 +44,7 @@ internal sealed class ReceivedCall(Invocation invocation, bool hasContext = fals
     {
         receipt.RequestHash = Hash;
         receipt.Context = ContextDigest;
+        receipt.Path = request?.Path ?? 0;
         receipt.RequestSketch = SketchesIn(turn).Sketch;
         receipt.SortedSketch = SketchesIn(turn).Sorted;
         if (receipt.CalculateSize() + SeedBytes <= turn.Context.Store.MaxValueBytes)

@@ -72,7 +72,8 @@ internal sealed class EntityContext
     /// </summary>
     public ConcurrentDictionary<EntityMethod, bool> UsesSeed { get; } = [];
 
-    public PollLimit Polls { get; } = new();
+    public PollLimit Polls =>
+        field ?? LazyInitializer.EnsureInitialized(ref field, () => new(Transport.MaxCallsTaken));
 
     /// <summary>The methods whose use of <c>FlushAsync</c> has been logged.</summary>
     public ConcurrentDictionary<EntityMethod, bool> WarnedMethods { get; } = [];

@@ -159,12 +159,20 @@ internal sealed class EntityHost : IShardCallHandler<EntityRequest, EntityReply>
 
     private EntityReply DescribeShapes() => new() { Result = ByteString.CopyFrom(shards.Shapes.Record?.Pack() ?? []) };
 
+    /// <summary>A shard that has moved here is not counted until it gets a key, or until its size matters.</summary>
+    private long CountKeys(bool isNeeded)
+    {
+        foreach (var shard in isNeeded ? Shards : [])
+            shard.KeySpace.Prepare();
+        return context.KeySpace.CountOwn();
+    }
+
     private async Task<EntityReply> ListAsync(EntityRequest request, CancellationToken cancellationToken)
     {
         var listing = EntitiesOf(Require(ShardScans.HashOf(request.ListFrom), request)).Listing;
         // A process that only asks for the owner's protocol names no class.
         if (request.Type is "")
-            return new() { KeyBytes = context.KeySpace.CountOwn() };
+            return new() { KeyBytes = CountKeys(request.CountsKeys) };
         var page = await listing.ReadAsync(request.Type, request.ListFrom, request.ListLimit, cancellationToken)
             .ConfigureAwait(false);
         return new() { Keys = { page.Keys }, Next = page.Next };

@@ -10,9 +10,12 @@ internal static class CallerNames
 {
     private const string Schemas = "http://schemas.microsoft.com";
 
+    /// <summary>They name an application, which can act for many persons.</summary>
+    public static readonly string[] ClientClaims = ["client_id", "appid"];
+
     /// <summary>The first of these that a request has names its caller.</summary>
     public static readonly string[] SubjectClaims =
-        ["sub", ClaimTypes.NameIdentifier, "oid", ClaimTypes.Name, "client_id", "appid"];
+        ["sub", ClaimTypes.NameIdentifier, "oid", ClaimTypes.Name, .. ClientClaims];
 
     public static readonly FrozenSet<string> TenantClaims =
         SetOf("tid", "tenant", "tenant_id", "tenantid", "org_id", $"{Schemas}/identity/claims/tenantid");

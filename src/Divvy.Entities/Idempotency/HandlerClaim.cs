@@ -65,13 +65,19 @@ internal sealed class HandlerClaim(
         // after a wait in vain it must wait again. But writes to the store have no journal, so a handler that has made
         // one must never run again.
         var isFinal = status < StatusCodes.Status400BadRequest || (attempt.HasEffects && !InvitesRetry(status));
-        if ((isFinal && !attempt.HasOpenWait) || await HasWrittenAsync().ConfigureAwait(false))
+        var isWaiting = attempt.Waits is { IsAnyOpen: true };
+        if ((isFinal && !isWaiting) || await HasWrittenAsync().ConfigureAwait(false))
         {
+            if (status == StatusCodes.Status202Accepted && (isWaiting || attempt.Waits is { IsSettled: true }))
+                RequestTelemetry.LogFinalWait(homes.Log, EndpointName);
             RequestTelemetry.Count(home.Namespace, "completed");
             await TryAsync(() => StoreAsync(attempt, response())).ConfigureAwait(false);
             return;
         }
 
+        // The client has been told what its calls have returned.
+        if (isFinal)
+            attempt.KeepUnchanged();
         RequestTelemetry.Count(home.Namespace, isFinal ? "completed" : "failed");
         await TryAsync(attempt.ReleaseAsync).ConfigureAwait(false);
     }

@@ -31,8 +31,16 @@ internal sealed class IdempotentExchange(
     /// <summary>Null: the filters have not reached the handler.</summary>
     private HandlerClaim? claim;
 
+    private RepeatResponse? rejection;
+
     /// <summary>Null: the handler has not begun, or does not run.</summary>
     public RequestAttempt? Attempt => claim?.Attempt;
+
+    /// <summary>The declaration of the caller under which the request has its record.</summary>
+    public Func<HttpContext, string?>? Scope { get; init; } = settings.Scope;
+
+    /// <summary>Not null: it replaces whatever the endpoint responds.</summary>
+    private RepeatResponse? Repeat => rejection ?? claim?.Repeat;
 
     public async Task RunAsync(RequestDelegate endpoint)
     {
@@ -47,6 +55,13 @@ internal sealed class IdempotentExchange(
         context.Response.Body = capture;
     }
 
+    /// <summary>Replaces the response of a request that has no record.</summary>
+    public void Reject(RepeatResponse response)
+    {
+        rejection = response;
+        capture.IsDiscarded = true;
+    }
+
     /// <summary>Waits for the endpoint, and then stores and sends the response.</summary>
     public async Task EndAsync(Task endpoint)
     {
@@ -54,7 +69,7 @@ internal sealed class IdempotentExchange(
         {
             await CaptureAsync(endpoint).ConfigureAwait(false);
         }
-        catch (Exception) when (claim?.Repeat is not null)
+        catch (Exception) when (Repeat is not null)
         {
             // A filter has let the request pass, and has then failed on the handler's missing result.
         }
@@ -64,7 +79,7 @@ internal sealed class IdempotentExchange(
             throw;
         }
 
-        if (claim?.Repeat is { } repeat)
+        if (Repeat is { } repeat)
         {
             RequestTelemetry.Count(home.Namespace, repeat.Outcome);
             context.Response.ContentType = null;
@@ -149,11 +164,12 @@ internal sealed class IdempotentExchange(
         claim = new(context, homes, home, receipt, Search());
         await claim.BeginAsync(clientLeft).ConfigureAwait(false);
         capture.IsDiscarded = claim.Repeat is not null;
+        claim.Attempt?.ClientLeft = clientLeft;
         CancelWith(claim.Attempt?.Superseded ?? default);
     }
 
     private void CancelWith(CancellationToken token) =>
         links.Add(token.UnsafeRegister(_ => aborted.CancelSafely(), null));
 
-    private RecordSearch Search() => new(context, settings.Scope, fingerprint, home);
+    private RecordSearch Search() => new(context, Scope, fingerprint, home);
 }

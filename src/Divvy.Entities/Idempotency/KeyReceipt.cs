@@ -14,14 +14,12 @@ namespace Divvy.Entities;
 /// that is loaded alone, and exists only while its entity has a secret.</remarks>
 internal sealed class KeyReceipt(EntityTurn turn, string name) : IDisposable
 {
-    private const string SecretName = "~secret";
-
     /// <summary>96 bits tell apart far more keys than one entity can have.</summary>
     private const int NameBytes = 12;
 
     private readonly StateKey full = turn.KeyOf(ValueKind.Once, name);
     private readonly StateKey compact = turn.KeyOf(ValueKind.KeyReceipt, ShortName(name));
-    private readonly StateKey secret = turn.KeyOf(ValueKind.Once, SecretName);
+    private readonly StateKey secret = turn.KeyOf(ValueKind.Once, Bookkeeping.KeySecret);
     private readonly Lock gate = new();
     private KeyLoader.Hold? hold;
     private bool isDisposed;
@@ -158,7 +156,11 @@ internal sealed class KeyReceipt(EntityTurn turn, string name) : IDisposable
         current ??= UnsafeByteOperations.UnsafeWrap(RandomNumberGenerator.GetBytes(ReceiptSeal.SecretBytes));
         var life = TimeSpan.FromMilliseconds(Math.Max(1, untilMs - turn.Context.NowMs));
         var expiresMs = Math.Max(stored?.ExpiresMs ?? 0, turn.Context.ExpiryAfter(life, turn.Key));
-        transaction.Store(secret, new(ReceiptSeal.StoreSecret(current), expiresMs));
+        var renewed = new StoredValue(ReceiptSeal.StoreSecret(current), expiresMs);
+        transaction.Store(secret, renewed);
+        if (stored is not null)
+            Space.CountReceipt(stored.ExpiresMs, -SpaceUse.RoomOf(secret, stored));
+        Space.CountReceipt(expiresMs, SpaceUse.RoomOf(secret, renewed));
         return current;
     }
 }

@@ -55,7 +55,7 @@ internal sealed class KeySpace(EntityTransport transport, long limit)
     {
         try
         {
-            var replies = await transport.AskOwnersAsync().ConfigureAwait(false);
+            var replies = await transport.AskOwnersAsync(countsKeys: true).ConfigureAwait(false);
             var all = replies.Sum(reply => reply?.KeyBytes ?? 0);
             Interlocked.Exchange(ref otherBytes, Math.Max(0, all - CountOwn()));
         }

@@ -23,7 +23,7 @@ internal sealed class KeyedCall : IDisposable
         this.request = request;
         Once = once;
         receipt = new(turn, once.Name);
-        received = new(request.Call.Invocation, hasContext: once.IsOfRequest);
+        received = new(request.Call.Invocation, once.IsOfRequest ? once : null);
         seed = new(turn, request, once, receipt, received);
     }
 
@@ -59,7 +59,8 @@ internal sealed class KeyedCall : IDisposable
     /// <summary>Loads the receipt for <see cref="HasReceipt"/>.</summary>
     public Task LoadAsync() => receipt.LoadAsync(mayCreate: false);
 
-    public bool HasReceipt(scoped in ShardView view) => receipt.Find(view) is not null;
+    /// <summary>Whether this request has used the key. One to another path is not the same request.</summary>
+    public bool HasReceipt(scoped in ShardView view) => receipt.Find(view)?.Path == Once.Path;
 
     /// <summary>Null: the method runs. Otherwise the reply.</summary>
     /// <param name="view">The entity's values.</param>
@@ -89,10 +90,10 @@ internal sealed class KeyedCall : IDisposable
     /// <summary>A call that has failed leaves no receipt, so it can be made again.</summary>
     public void End(EntityReply reply)
     {
+        if (turn.Method is { } method && !turn.Context.UsesSeed.ContainsKey(method))
+            turn.Context.UsesSeed.TryAdd(method, false);
         if (!reply.HasChanged)
             return;
-        if (!turn.Context.UsesSeed.ContainsKey(turn.Method!))
-            turn.Context.UsesSeed.TryAdd(turn.Method!, false);
         var kept = received.Identify(new() { Reply = reply, Once = Once }, turn);
         var expiresMs = receipt.ExpiryAfter(turn.Context.Options.IdempotencyRetention);
         turn.Changes.KeyReceipt = transaction => receipt.Store(transaction, kept, expiresMs);
@@ -105,7 +106,19 @@ internal sealed class KeyedCall : IDisposable
     {
         var reply = EntityReply.Recall(stored);
         reply.IsRepeat = Once.IsOfRequest && !request.IsRetry;
+        if (reply.IsRepeat && IsCompact && !turn.Shard.AreWritesPaused)
+            turn.Changes.KeyReceipt = Renew;
         return reply;
+    }
+
+    /// <summary>A client can repeat a request until its work has an outcome, however long that takes.</summary>
+    private void Renew(ShardTransaction transaction)
+    {
+        var retention = turn.Context.Options.IdempotencyRetention;
+        if (receipt.Find(transaction) is not var (stored, expiresMs) || stored.Reply.IsErased)
+            return;
+        if (expiresMs < turn.Context.NowMs + retention.TotalMilliseconds)
+            receipt.Store(transaction, stored, receipt.ExpiryAfter(retention));
     }
 
     /// <summary>The endpoint may have kept records until recently, and then its calls have left no receipt. The seed

@@ -21,8 +21,8 @@ internal sealed class KeyedRequest(Func<RequestName> name)
     /// <summary>Whether the current code belongs to a handler whose calls are recorded or counted.</summary>
     public static bool IsInHandler => Handler is not null || SingleCall.Current is not null;
 
-    /// <summary>A wait of the current code has ended without its outcome.</summary>
-    public static void NoteOpenWait() => (SingleCall.Current?.Attempt ?? Handler)?.HasOpenWait = true;
+    /// <summary>The attempt that stores the response of the current code, in either form of its endpoint.</summary>
+    public static RequestAttempt? Responder => SingleCall.Current?.Attempt ?? Handler;
 
     /// <summary>From here on, this flow of control runs the handler, and not the endpoint's filters.</summary>
     public static void EnterHandler(RequestAttempt attempt) => handler.Value = attempt;
@@ -33,7 +33,7 @@ internal sealed class KeyedRequest(Func<RequestName> name)
         if (SingleCall.Current is { } single)
             return single.SendAsync(call, cancellation);
         if (handler.Value is { } attempt)
-            return attempt.CallAsync(attempt.InEra(call), cancellation);
+            return attempt.CallForHandlerAsync(call, cancellation);
         // Filters run for every repeat, and must read current data. The callee recognizes their other calls.
         if (!call.IsReadOnly && ambient.Value is { hasEnded: false } request)
             call.Call.Once ??= new() { Name = request.NameFilterCall(call) };

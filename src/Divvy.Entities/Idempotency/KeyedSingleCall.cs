@@ -14,10 +14,10 @@ namespace Divvy.Entities;
 internal sealed class KeyedSingleCall(
     HttpContext context, IdempotentEndpoint settings, RecordHomes homes, ReadOnlyMemory<byte> body) : IKeyedExchange
 {
-    /// <summary>Null: the request has no record.</summary>
+    /// <summary>Null: the request has no record, and its response is not replaced.</summary>
     private IdempotentExchange? recorded;
 
-    private string? key;
+    private Once key = null!;
     private bool isKeyReused;
 
     /// <summary>Not null: the request has a record, and its handler runs.</summary>
@@ -25,7 +25,7 @@ internal sealed class KeyedSingleCall(
 
     public async Task RunAsync(RequestDelegate endpoint)
     {
-        var request = new KeyedRequest(() => Search().FilterName);
+        var request = new KeyedRequest(() => Search(settings.Scope).FilterName);
         request.Enter();
         context.Features.Set<IKeyedExchange>(this);
         var running = InvokeAsync(endpoint);
@@ -38,10 +38,7 @@ internal sealed class KeyedSingleCall(
 
     public async ValueTask<object?> RunHandlerAsync(Func<ValueTask<object?>> handler)
     {
-        key = RequestKeys.WithCaller(context, settings.Scope is { } scope ? scope(context) ?? "" : null)
-            ?? throw new InvalidOperationException(
-                "A user is signed in, but has none of the claims sub, NameIdentifier, oid, Name, client_id and appid."
-                    + " Declare the caller of an idempotency key with WithIdempotencyKey(context => ...).");
+        key = RequestKeys.AtEntity(context, settings.Scope, settings.Scope?.Invoke(context) ?? "");
         try
         {
             return await new SingleCall(context, settings.Route!, this).RunAsync(handler).ConfigureAwait(false);
@@ -52,32 +49,40 @@ internal sealed class KeyedSingleCall(
         }
         catch (EntityException failure) when (isKeyReused && failure.Failure == EntityFailure.KeyReused)
         {
-            await RepeatResponse.OtherCall.WriteAsync(context).ConfigureAwait(false);
+            BeginExchange(settings.Scope).Reject(RepeatResponse.OtherCall);
             return Results.Empty;
         }
     }
 
-    /// <summary>Sends the handler's call.</summary>
+    /// <summary>Sends the handler's call. The request must not end before it does.</summary>
     public async ValueTask<EntityReply> SendAsync(OutgoingCall call, CancellationToken cancellation)
     {
         var transport = call.Transport;
         await transport.GreetOwnersAsync().ConfigureAwait(false);
         if (recorded is not null || transport.OlderInstances.MayNeedRecords)
-            return await SendWithRecordAsync(call, cancellation).ConfigureAwait(false);
-        var name = EntityCallContext.NameOfKey(call.Call.Invocation.Context, key!);
-        var reply = await SendWithKeyAsync(call, new() { Name = name }, cancellation).ConfigureAwait(false);
+            return await SendWithRecordAsync(call, settings.Scope, cancellation).ConfigureAwait(false);
+        var reply = await SendWithKeyAsync(call, key, cancellation).ConfigureAwait(false);
         if (reply.Outcome == Outcome.NeedsCheck)
         {
             if (reply.HasOlderCallers)
+            {
                 transport.OlderInstances.NoteNeedOfRecords();
-            if (reply.HasOlderCallers || await Search().ExistsAsync().ConfigureAwait(false))
-                return await SendWithRecordAsync(call, cancellation).ConfigureAwait(false);
-            var isChecked = new Once { Name = name, IsChecked = true };
-            reply = await SendWithKeyAsync(call, isChecked, cancellation).ConfigureAwait(false);
+                return await SendWithRecordAsync(call, settings.Scope, cancellation).ConfigureAwait(false);
+            }
+
+            foreach (var scope in EqualScopes())
+            {
+                if (await Search(scope).ExistsAsync().ConfigureAwait(false))
+                    return await SendWithRecordAsync(call, scope, cancellation).ConfigureAwait(false);
+            }
+
+            reply = await SendWithKeyAsync(call, new(key) { IsChecked = true }, cancellation).ConfigureAwait(false);
         }
 
         isKeyReused = reply is { Outcome: Outcome.KeyReused, MayHaveRun: false };
-        RequestTelemetry.Count(transport.Namespace, OutcomeOf(reply));
+        // The response that rejects it is counted instead.
+        if (!isKeyReused)
+            RequestTelemetry.Count(transport.Namespace, OutcomeOf(reply));
         if (reply is { IsRepeat: true, IsDone: true } && !context.Response.HasStarted)
             context.Response.Headers[RepeatResponse.ReplayedHeader] = "true";
         return reply;
@@ -86,7 +91,6 @@ internal sealed class KeyedSingleCall(
     /// <summary>Each call takes its own slot, so it is a copy.</summary>
     private static ValueTask<EntityReply> SendWithKeyAsync(OutgoingCall call, Once once, CancellationToken cancellation)
     {
-        once.IsOfRequest = true;
         var keyed = call with { Call = new() { Invocation = call.Call.Invocation, Once = once } };
         return keyed.SendAloneAsync(cancellation);
     }
@@ -94,7 +98,6 @@ internal sealed class KeyedSingleCall(
     private static string OutcomeOf(EntityReply reply) => reply switch
     {
         { IsDone: true } => reply.IsRepeat ? "replayed" : "completed",
-        { Outcome: Outcome.KeyReused } => "reused",
         { Outcome: Outcome.IsUnknown } => "unknown",
         { Outcome: Outcome.Overloaded or Outcome.Full, MayHaveRun: false } => "rejected",
         _ => "failed",
@@ -112,23 +115,36 @@ internal sealed class KeyedSingleCall(
         }
     }
 
-    private async ValueTask<EntityReply> SendWithRecordAsync(OutgoingCall call, CancellationToken cancellation)
+    /// <summary>The declarations that give the request the same key at its entity, but different records.</summary>
+    private Func<HttpContext, string?>?[] EqualScopes()
     {
-        if (recorded is null)
-        {
-            recorded = new(context, settings, homes, RequestFingerprint.Of(context.Request, body));
-            recorded.Begin();
-        }
+        var isBuiltIn = settings.Scope is null || settings.Scope == IdempotencyScopes.SignedInUser;
+        return isBuiltIn && RequestCaller.HasSubject(context.User)
+            ? [null, IdempotencyScopes.SignedInUser]
+            : [settings.Scope];
+    }
 
-        var result = await recorded.ClaimAndRunAsync(CallAsync).ConfigureAwait(false);
+    private async ValueTask<EntityReply> SendWithRecordAsync(
+        OutgoingCall call, Func<HttpContext, string?>? scope, CancellationToken cancellation)
+    {
+        var result = await BeginExchange(scope).ClaimAndRunAsync(CallAsync).ConfigureAwait(false);
         return result as EntityReply ?? throw new AnsweredException();
 
         async ValueTask<object?> CallAsync() =>
-            await Attempt!.CallAsync(Attempt.InEra(call), cancellation).ConfigureAwait(false);
+            await Attempt!.CallForHandlerAsync(call, cancellation).ConfigureAwait(false);
     }
 
-    private RecordSearch Search() =>
-        new(context, settings.Scope, RequestFingerprint.Of(context.Request, body), homes.Current);
+    private IdempotentExchange BeginExchange(Func<HttpContext, string?>? scope)
+    {
+        if (recorded is not null)
+            return recorded;
+        recorded = new(context, settings, homes, RequestFingerprint.Of(context.Request, body)) { Scope = scope };
+        recorded.Begin();
+        return recorded;
+    }
+
+    private RecordSearch Search(Func<HttpContext, string?>? scope) =>
+        new(context, scope, RequestFingerprint.Of(context.Request, body), homes.Current);
 
     /// <summary>Ends a handler whose response is replaced, whatever it does with this exception.</summary>
     private sealed class AnsweredException()

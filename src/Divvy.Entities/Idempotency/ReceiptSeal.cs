@@ -41,6 +41,7 @@ internal static class ReceiptSeal
             Seed = receipt.Seed,
             OwnsJournal = receipt.OwnsJournal,
             Context = receipt.Context,
+            Path = receipt.Path,
             Sealed = UnsafeByteOperations.UnsafeWrap(Transform(plain, name, secret)),
         };
         return open.ToByteArray();

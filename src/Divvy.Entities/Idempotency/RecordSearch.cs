@@ -32,10 +32,10 @@ internal sealed class RecordSearch
         var declared = (scope ?? FormerScope.Of)(context) ?? "";
         scoped = RequestName.Of(declared, key, FormerScope.WithoutRecords(context, header)) with
         {
-            AtEntity = RequestKeys.WithCaller(context, scope is null ? null : declared),
+            AtEntity = RequestKeys.AtEntity(context, scope, declared),
         };
         caller = scope is null ? new(context) : null;
-        User = scope is null ? 0 : RequestCaller.DigestUser(context.User, declared);
+        User = scope is null ? 0 : RequestCaller.DigestUser(context.User);
         Address = RequestCaller.DigestAddress(context.Request, hasDomain: scope == IdempotencyScopes.SignedInUser);
         Name = scoped;
         Fingerprint = fingerprint;

@@ -17,8 +17,8 @@ internal sealed record RepeatResponse(string Outcome, RequestDelegate WriteAsync
 
     public static RepeatResponse OtherCall { get; } = Problem(
         "reused", StatusCodes.Status422UnprocessableEntity, "KeyReused",
-        "The idempotency key was used for a call to this entity with another method, other arguments or another"
-            + " context. That call may have taken effect, and this one has not.");
+        "The idempotency key was used for a call to this entity with another method, other arguments, another"
+            + " context or other credentials. That call may have taken effect, and this one has not.");
 
     public static RepeatResponse InProgress { get; } = Problem(
         "in_progress", StatusCodes.Status409Conflict, "RequestInProgress",
@@ -30,8 +30,8 @@ internal sealed record RepeatResponse(string Outcome, RequestDelegate WriteAsync
 
     public static RepeatResponse OtherUser { get; } = Problem(
         "unclear", StatusCodes.Status422UnprocessableEntity, "CallerUnclear",
-        "An earlier request with this idempotency key had the same declared caller, but another signed-in user. It may"
-            + " have taken effect, and this one has not.");
+        "An earlier request with this idempotency key had the same declared caller, but another signed-in user or"
+            + " other claims. It may have taken effect, and this one has not.");
 
     public static RepeatResponse OtherAddress { get; } = Problem(
         "reused", StatusCodes.Status422UnprocessableEntity, "KeyReused",

@@ -21,7 +21,11 @@ internal sealed class RequestAttempt : JournaledCalls, IDisposable
     /// <summary>Null: the owner of the record's key keeps no records, so only the callees recognize a repeat.</summary>
     private readonly RecordClient? record;
 
+    /// <summary>The entities at which a change of this run has succeeded, or is under way.</summary>
+    private readonly HashSet<string> changed = [];
+
     private readonly ITimer? renewal;
+    private OpenWaits? waits;
     private volatile bool isFinishing;
     private int renewals;
     private int createdIds;
@@ -44,8 +48,11 @@ internal sealed class RequestAttempt : JournaledCalls, IDisposable
     /// <summary>Whether the application has seen <see cref="Id"/>, or may have in an earlier attempt.</summary>
     public bool IsIdUsed { get; set; }
 
-    /// <summary>A wait has ended without its outcome, so a repeat must wait again.</summary>
-    public bool HasOpenWait { get; set; }
+    /// <summary>Null: the handler has not waited for an outcome.</summary>
+    public OpenWaits? Waits => waits;
+
+    /// <summary>Cancelled when the client has disconnected.</summary>
+    public CancellationToken ClientLeft { get; set; }
 
     /// <summary>Cancelled when the attempt has lost its record.</summary>
     public CancellationToken Superseded { get; }
@@ -74,8 +81,21 @@ internal sealed class RequestAttempt : JournaledCalls, IDisposable
         return new(home, name, id, record: null, new([], StoredJournal.PageBytes(int.MaxValue)));
     }
 
-    /// <inheritdoc cref="OutgoingCall.InEra"/>
-    public OutgoingCall InEra(OutgoingCall call) => call.InEra(home, record?.Era ?? 0);
+    /// <summary>Makes a call of the handler.</summary>
+    public ValueTask<EntityReply> CallForHandlerAsync(OutgoingCall call, CancellationToken cancellation)
+    {
+        call = call.InEra(home, record?.Era ?? 0);
+        if (call.IsReadOnly)
+            return CallAsync(call, cancellation);
+        waits?.NoteChange();
+        bool isFirst;
+        lock (changed)
+            isFirst = changed.Add(call.Target);
+        return isFirst ? CallFirstAsync(call, cancellation) : CallAsync(call, cancellation);
+    }
+
+    /// <summary>The handler begins to wait for an outcome.</summary>
+    public OpenWaits BeginWait() => LazyInitializer.EnsureInitialized(ref waits);
 
     /// <summary>Gives <see cref="Id"/> to the application.</summary>
     public Guid UseId()
@@ -108,13 +128,17 @@ internal sealed class RequestAttempt : JournaledCalls, IDisposable
             return;
         }
 
+        var renews = false;
         if (!IsCutOff && TakeForNextRun() is { } pages)
         {
             await StoreAsync(pages).ConfigureAwait(false);
-            ReturnSlots(Inspect(OpenIntents));
+            var open = Inspect(OpenIntents);
+            ReturnSlots(open);
+            // A client can repeat a request until its work has an outcome. But a callee forgets an unfinished call.
+            renews = waits is not null && open.Count == 0;
         }
 
-        await client.UpdateAsync(new() { Release = true }).ConfigureAwait(false);
+        await client.UpdateAsync(new() { Release = true, Renews = renews }).ConfigureAwait(false);
     });
 
     public void Dispose()
@@ -156,7 +180,8 @@ internal sealed class RequestAttempt : JournaledCalls, IDisposable
     protected override ValueTask<EntityReply> SendAsync(
         OutgoingCall call, Intent intent, bool isResent, CancellationToken cancellation)
     {
-        call.Call.Once = new(intent.Once) { IsResent = isResent, KeyName = KeyNameOf(call, intent.Once) };
+        call.Call.Once = new(intent.Once) { IsResent = isResent };
+        AddKeyAtEntity(call, call.Call.Once);
         call.Call.Page = intent.Page;
         call.Call.Slot = intent.Slot;
         call.Call.Number = intent.Number;
@@ -188,14 +213,36 @@ internal sealed class RequestAttempt : JournaledCalls, IDisposable
         }
     }
 
-    /// <summary>Empty: it is not the request's first call to its entity, or an owner could reject the name.</summary>
-    private string KeyNameOf(OutgoingCall call, Once once)
+    private async ValueTask<EntityReply> CallFirstAsync(OutgoingCall call, CancellationToken cancellation)
+    {
+        var isDone = false;
+        try
+        {
+            var reply = await CallAsync(call with { IsFirstChange = true }, cancellation).ConfigureAwait(false);
+            isDone = reply.IsDone;
+            return reply;
+        }
+        finally
+        {
+            lock (changed)
+            {
+                if (!isDone)
+                    changed.Remove(call.Target);
+            }
+        }
+    }
+
+    /// <summary>Lets the callee find the receipt that the request has if the other form of its endpoint has served it.
+    /// </summary>
+    private void AddKeyAtEntity(OutgoingCall call, Once once)
     {
         var transport = call.Transport;
-        if (name.AtEntity is null || once.Record is "" || once.Name != CallNames.ReceiptName(0, name.Former))
-            return "";
         var mayBeRejected = transport.Shapes.Hosted is null && transport.OlderInstances.MayLackKeyReceipts;
-        return mayBeRejected ? "" : EntityCallContext.NameOfKey(call.Call.Invocation.Context, name.AtEntity);
+        if (!call.IsFirstChange || once.Record is "" || mayBeRejected || name.AtEntity is not { } key)
+            return;
+        once.KeyName = key.Name;
+        once.Path = key.Path;
+        once.Credentials = key.Credentials;
     }
 
     private Task FinishAsync(Func<RecordClient, Task> finish)

@@ -78,23 +78,28 @@ internal sealed class RequestCaller
     /// <summary>Whether a claim names the signed-in user.</summary>
     public static bool HasSubject(ClaimsPrincipal user) => FindSubject(user) is not null;
 
-    /// <summary>A digest of the signed-in user and its tenant, which is never 0.</summary>
-    /// <param name="user">The caller.</param>
-    /// <param name="declared">What the endpoint has declared. If that is empty and no known claim names the user, any
-    /// claim may.</param>
-    public static ulong DigestUser(ClaimsPrincipal user, string declared)
-    {
-        var subject = FindSubject(user);
-        var claims = user.Claims.Where(claim => CallerNames.TenantClaims.Contains(claim.Type));
-        if (subject is null && declared is "")
-            claims = user.Claims.Where(claim => !CallerNames.TokenClaims.Contains(claim.Type));
-        var values = claims.Select(claim => claim.Value).Distinct().Order(StringComparer.Ordinal).ToList();
-        if (subject is null && values.Count == 0)
-            return Anonymous;
-        var text = string.Concat(values.Prepend(subject?.Value).Prepend(subject?.Issuer).Select(WithLength));
-        return BinaryPrimitives.ReadUInt64LittleEndian(ValueNames.Digest(Encoding.UTF8.GetBytes(text))) | 1;
+    /// <summary>A digest of the claims that are known to name the signed-in user and its tenant, which is never 0.
+    /// </summary>
+    public static ulong DigestSubject(ClaimsPrincipal user) =>
+        Digest(user, claim => CallerNames.TenantClaims.Contains(claim.Type));
 
-        static string WithLength(string? part) => $"{part?.Length}:{part}";
+    /// <summary>The same, unless no known claim names a person. Then any claim may.</summary>
+    public static ulong DigestUser(ClaimsPrincipal user) =>
+        HasPerson(user) ? DigestSubject(user) : Digest(user, claim => !CallerNames.TokenClaims.Contains(claim.Type));
+
+    /// <summary>A digest of what may tell two callers with one identity apart; 0: there is nothing.</summary>
+    /// <param name="context">The request.</param>
+    /// <param name="isDeclared">Whether the endpoint has said which headers name its caller.</param>
+    public static ulong DigestCredentials(HttpContext context, bool isDeclared)
+    {
+        var user = context.User;
+        if (HasPerson(user))
+            return 0;
+        if (DigestUser(user) is not Anonymous and var claims)
+            return claims;
+        // A filter or a gateway can check it without signing anybody in.
+        var token = context.Request.Headers.Authorization;
+        return isDeclared || token.Count == 0 ? 0 : Digest(token.ToString());
     }
 
     /// <summary>A digest of what addresses a request besides its path, which is never 0.</summary>
@@ -105,6 +110,26 @@ internal sealed class RequestCaller
         var domain = hasDomain ? DomainOf(request.Host.Value ?? "") : "";
         return (uint)KeyHash.Of($"{domain}{request.PathBase.Value?.ToUpperInvariant()}") | 1;
     }
+
+    private static bool HasPerson(ClaimsPrincipal user) =>
+        FindSubject(user) is { } subject && !CallerNames.ClientClaims.Contains(subject.Type);
+
+    private static ulong Digest(ClaimsPrincipal user, Func<Claim, bool> counts)
+    {
+        if (!user.Claims.Any())
+            return Anonymous;
+        var subject = FindSubject(user);
+        var values = user.Claims.Where(counts).Select(claim => claim.Value).Distinct().ToList();
+        if (subject is null && values.Count == 0)
+            return Anonymous;
+        values.Sort(StringComparer.Ordinal);
+        return Digest(string.Concat(values.Prepend(subject?.Value).Prepend(subject?.Issuer).Select(WithLength)));
+
+        static string WithLength(string? part) => $"{part?.Length}:{part}";
+    }
+
+    private static ulong Digest(string text) =>
+        BinaryPrimitives.ReadUInt64LittleEndian(ValueNames.Digest(Encoding.UTF8.GetBytes(text))) | 1;
 
     private static bool IsIdentity(Claim claim, Claim? subject) =>
         claim.Type == subject?.Type || CallerNames.TenantClaims.Contains(claim.Type);

@@ -1,3 +1,6 @@
+using Divvy.Core.Keys;
+using Divvy.Entities.Protocol;
+using Divvy.StorageFormats;
 using Microsoft.AspNetCore.Http;
 
 namespace Divvy.Entities;
@@ -12,18 +15,24 @@ internal static class RequestKeys
         var plain => plain,
     };
 
-    /// <summary>The key together with its caller, as an entity keeps it (E37 in docs/design/entities.md). Null: a user
-    /// is signed in, and nothing says which.</summary>
+    /// <summary>The key as an entity keeps it (E37 in docs/design/entities.md). Its name has only what is known to name
+    /// the caller, so that a repeat always finds the receipt. What may name the caller is compared there.</summary>
     /// <param name="context">The request.</param>
-    /// <param name="declared">What the endpoint has declared as its caller; null: it declares nothing.</param>
-    public static string? WithCaller(HttpContext context, string? declared)
+    /// <param name="scope">Declares its caller; null: nothing does.</param>
+    /// <param name="declared">What that has returned.</param>
+    public static Once AtEntity(HttpContext context, Func<HttpContext, string?>? scope, string declared)
     {
-        var user = context.User;
-        if (declared is null && user.Identities.Any(one => one.IsAuthenticated) && !RequestCaller.HasSubject(user))
-            return null;
-        var caller = declared is null
-            ? RequestCaller.IdentityOf(context)
-            : $"declared {RequestCaller.DigestUser(user, declared):x} {declared}";
-        return $"request/{caller.Length}/{caller}/{Of(context)}";
+        var isOwn = scope is not null && scope != IdempotencyScopes.SignedInUser;
+        var caller = isOwn
+            ? $"declared {RequestCaller.DigestSubject(context.User):x} {declared}"
+            : RequestCaller.IdentityOf(context);
+        var request = context.Request;
+        return new()
+        {
+            Name = ValueNames.Digest($"request/{caller.Length}/{caller}/{Of(context)}"),
+            IsOfRequest = true,
+            Path = (uint)KeyHash.Of($"{request.Method} {request.Path.Value?.ToUpperInvariant()}"),
+            Credentials = RequestCaller.DigestCredentials(context, isDeclared: isOwn),
+        };
     }
 }

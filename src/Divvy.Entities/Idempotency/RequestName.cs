@@ -1,3 +1,4 @@
+using Divvy.Entities.Protocol;
 using Divvy.StorageFormats;
 
 namespace Divvy.Entities;
@@ -12,9 +13,8 @@ internal sealed record RequestName(string Record, string Former)
     /// that could not be kept, and a repeat must find them whichever name it has chosen.</summary>
     public string Scoped { get; } = Record;
 
-    /// <summary>What the name of its call is derived from if its endpoint keeps its keys at an entity (E37); null: such
-    /// an endpoint would reject the request.</summary>
-    public string? AtEntity { get; init; }
+    /// <summary>What its call has if its endpoint keeps its keys at an entity (E37).</summary>
+    public Once? AtEntity { get; init; }
 
     public static RequestName Of(string caller, string key, string former) =>
         new(ValueNames.Digest($"{caller.Length}/{caller}/{key}"), former);

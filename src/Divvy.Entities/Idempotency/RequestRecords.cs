@@ -135,6 +135,8 @@ internal sealed class RequestRecords(EntityContext context, OpenShard shard, Sha
         record.LeaseMs = update.Release ? 0 : change.After(RecordOperation.Lease);
         if (update.HasPage)
             StorePage(change, transaction, record);
+        if (update.Renews)
+            Renew(change, transaction, record);
         change.Set(transaction, change.RecordKey, new(record.ToByteArray(), record.EndsMs));
         return new();
     }
@@ -155,6 +157,21 @@ internal sealed class RequestRecords(EntityContext context, OpenShard shard, Sha
         if (isFirst)
             record.ClearFirstPage();
         change.Set(transaction, key, new(update.Page.ToByteArray(), record.EndsMs));
+    }
+
+    private static void Renew(RecordChange change, ShardTransaction transaction, RequestRecord record)
+    {
+        if (transaction.Contains(change.Journal.PageAt(MaxDeletedPages)))
+            return;
+        record.EndsMs = Math.Max(record.EndsMs, change.After(RecordOperation.UnfinishedLife(change.Retention)));
+        for (var index = 0; index < MaxDeletedPages; index++)
+        {
+            var key = change.Journal.PageAt(index);
+            if (transaction.Find(key) is { } page)
+                change.Set(transaction, key, page.ExpiringAt(record.EndsMs));
+            else if (index > 0)
+                break;
+        }
     }
 
     private static void Finish(RecordChange change, ShardTransaction transaction, RequestRecord record)

@@ -31,6 +31,12 @@ internal static partial class RequestTelemetry
             + " same caller for two signed-in users. Include the user in it, and check that its claim exists.")]
     public static partial void LogOtherUser(ILogger logger, string? endpoint);
 
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "A request to {Endpoint} has waited in vain, and each repeat will get its status 202, because it"
+            + " has called an entity after the wait, or has written to the ShardStore. Make the wait its last step.")]
+    public static partial void LogFinalWait(ILogger logger, string? endpoint);
+
     [LoggerMessage(Level = LogLevel.Warning, Message = "The outcome of a request to {Endpoint} is unknown. {Cause}")]
     public static partial void LogUnknown(ILogger logger, string? endpoint, string cause);
 

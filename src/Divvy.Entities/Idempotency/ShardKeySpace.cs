@@ -118,7 +118,7 @@ internal sealed class ShardKeySpace
                 sizes.AddRange(
                     from entry in page.Entries
                     let isRecord = RecordBudget.Counts(entry.Key)
-                    where isRecord || Bookkeeping.IsKeyReceipt(entry.Key.Name)
+                    where isRecord || Bookkeeping.IsOfKeys(entry.Key.Name)
                     select (entry.ExpiresMs, SpaceUse.RoomOf(entry.Key, entry.Value?.Length ?? 0), isRecord));
                 cursor = page.Next;
             }

@@ -12,7 +12,8 @@ namespace Divvy.Entities;
 /// <param name="keyed">Sends the call with the request's key; null: it has none.</param>
 internal sealed class SingleCall(HttpContext context, EntityRoute route, KeyedSingleCall? keyed)
 {
-    private const string Advice = " Move that into the entity's method, or call WithIdempotencyKey() on this endpoint.";
+    private const string Advice =
+        " Move that into the entity's method, or call WithIdempotencyKey() without an argument on this endpoint.";
 
     private static readonly AsyncLocal<SingleCall?> ambient = new();
 
@@ -20,6 +21,9 @@ internal sealed class SingleCall(HttpContext context, EntityRoute route, KeyedSi
 
     /// <summary>It has made its call, or has waited for something. Either could decide about a later call.</summary>
     private bool hasAsked;
+
+    /// <summary>Completes when its call with the request's key has ended; null: it can still begin one.</summary>
+    private Task? sending;
 
     private volatile bool hasEnded;
     private volatile bool mayHaveChanged;
@@ -59,6 +63,9 @@ internal sealed class SingleCall(HttpContext context, EntityRoute route, KeyedSi
         finally
         {
             hasEnded = true;
+            // That call uses the request, which the server would reuse for the next one.
+            if (Interlocked.CompareExchange(ref sending, Task.CompletedTask, null) is { } call)
+                await call.ConfigureAwait(false);
         }
     }
 
@@ -74,10 +81,12 @@ internal sealed class SingleCall(HttpContext context, EntityRoute route, KeyedSi
             throw Reject($"{call} is its second call, or follows a wait. It was not made.{Advice}");
         if (!route.IsTargetOf(call, context))
             throw Reject($"it calls {call}. That call was not made.{Advice}");
-        var sending = keyed is null || call.IsReadOnly || call.Call.Once is not null
+        if (call.Call.Once is not null)
+            throw Reject($"{call} has a key of its own, which would replace the request's. It was not made.{Advice}");
+        var replying = keyed is null || call.IsReadOnly
             ? call.SendAloneAsync(cancellation)
-            : keyed.SendAsync(call, cancellation);
-        var reply = await sending.ConfigureAwait(false);
+            : SendWithKeyAsync(keyed, call, cancellation);
+        var reply = await replying.ConfigureAwait(false);
         mayHaveChanged = !call.IsReadOnly && reply.IsDone;
         return reply;
     }
@@ -85,6 +94,22 @@ internal sealed class SingleCall(HttpContext context, EntityRoute route, KeyedSi
     /// <summary>Returns the exception to throw.</summary>
     public InvalidOperationException RejectIdentifier(string member) =>
         Reject($"it uses {member}, which would differ in a repeat.{Advice}");
+
+    private async ValueTask<EntityReply> SendWithKeyAsync(
+        KeyedSingleCall request, OutgoingCall call, CancellationToken cancellation)
+    {
+        var ended = new TaskCompletionSource();
+        if (Interlocked.CompareExchange(ref sending, ended.Task, null) is not null)
+            throw call.RejectAfterRun("the request");
+        try
+        {
+            return await request.SendAsync(call, cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            ended.SetResult();
+        }
+    }
 
     private void RejectWrite(RequestKey request)
     {

@@ -1,5 +1,4 @@
 using Divvy.Entities.Protocol;
-using Google.Protobuf;
 
 namespace Divvy.Entities;
 
@@ -48,6 +47,9 @@ internal sealed class OutcomeWait(OutgoingCall call, TimeSpan timeout)
     /// <summary>Null: the wait continues.</summary>
     private EntityReply? FindEnd(EntityReply reply)
     {
+        // Without its state, the method can have a result too, which is not the entity's outcome.
+        if (IsOfDeletion(reply))
+            return EntityReply.Failed(Outcome.Deleted, "The entity was deleted before it had an outcome.");
         if (reply is { IsDone: true, IsEmpty: false })
             return reply.Clone();
         if (!reply.IsDone)
@@ -59,11 +61,11 @@ internal sealed class OutcomeWait(OutgoingCall call, TimeSpan timeout)
             return isFinal ? reply.Clone() : null;
         }
 
-        if (hadState == true && !reply.Exists)
-            return EntityReply.Failed(Outcome.Deleted, "The entity was deleted before it had an outcome.");
         hadState = reply.Exists;
         return null;
     }
+
+    private bool IsOfDeletion(EntityReply reply) => hadState == true && reply is { IsDone: true, Exists: false };
 
     /// <summary>Null: the time is up.</summary>
     private async Task<EntityReply?> PollAsync(CancellationToken cancellation)
@@ -77,21 +79,16 @@ internal sealed class OutcomeWait(OutgoingCall call, TimeSpan timeout)
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation, late.Token);
         try
         {
-            return await transport.Polls.AskAsync(Describe(), token => AskAsync(LongestPoll, token), end.Token)
+            var question = SharedPolls.Question.Of(call, hadState == true);
+            var reply = await transport.Polls.AskAsync(question, token => AskAsync(LongestPoll, token), end.Token)
                 .ConfigureAwait(false);
+            // A shared poll can have begun before this wait, and have seen the deletion of an earlier entity.
+            return IsOfDeletion(reply) ? await AskAsync(TimeSpan.Zero, end.Token).ConfigureAwait(false) : reply;
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
             return left < limit ? null : EntityReply.Failed(Outcome.Unavailable, "The owner has not responded.");
         }
-    }
-
-    /// <summary>The correlation identifier decides nothing, and would keep all requests from sharing a poll.</summary>
-    private SharedPolls.Question Describe()
-    {
-        var invocation = call.Call.Invocation.Clone();
-        invocation.Context?.ClearCorrelationId();
-        return new(call.Target, invocation.ToByteString(), hadState == true);
     }
 
     private async Task<EntityReply> AskAsync(TimeSpan longest, CancellationToken cancellation)

@@ -62,7 +62,17 @@ internal sealed class SharedPolls
     /// <param name="Target">The entity.</param>
     /// <param name="Invocation">The method, its arguments and its context.</param>
     /// <param name="HadState">Whether the entity had a state in the last reply.</param>
-    public readonly record struct Question(string Target, ByteString Invocation, bool HadState);
+    public readonly record struct Question(string Target, ByteString Invocation, bool HadState)
+    {
+        /// <summary>The correlation identifier decides nothing, and would keep all requests from sharing a poll.
+        /// </summary>
+        public static Question Of(OutgoingCall call, bool hadState = false)
+        {
+            var invocation = call.Call.Invocation.Clone();
+            invocation.Context?.ClearCorrelationId();
+            return new(call.Target, invocation.ToByteString(), hadState);
+        }
+    }
 
     private sealed record Poll(Task<EntityReply> Reply, CancellationTokenSource End)
     {

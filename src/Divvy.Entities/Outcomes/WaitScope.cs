@@ -8,18 +8,26 @@ namespace Divvy.Entities;
 /// of the shard in which its request runs. A turn or an effect holds up neither.</summary>
 internal sealed class WaitScope : IDisposable
 {
+    /// <summary>A worker that begins its wait again must not spin until the host stops it.</summary>
+    private static readonly TimeSpan lateDelay = TimeSpan.FromMilliseconds(100);
+
+    private readonly TimeProvider time;
+    private readonly bool hasBegunLate;
     private readonly CancellationToken own;
     private readonly CancellationTokenSource end;
 
     /// <param name="transport">The namespace that is waited for.</param>
     /// <param name="own">The caller's token.</param>
-    public WaitScope(EntityTransport transport, CancellationToken own)
+    /// <param name="clientLeft">Ends the wait too.</param>
+    public WaitScope(EntityTransport transport, CancellationToken own, CancellationToken clientLeft = default)
     {
+        time = transport.Time;
         this.own = own;
         end = EntityTurn.Current is { IsRunning: true } || EffectRun.Current is not null
             ? CancellationTokenSource.CreateLinkedTokenSource(own)
             : CancellationTokenSource.CreateLinkedTokenSource(
-                own, transport.Stopping, RequestKey.Current?.Leaving ?? default);
+                own, transport.Stopping, RequestKey.Current?.Leaving ?? default, clientLeft);
+        hasBegunLate = end.IsCancellationRequested;
     }
 
     public CancellationToken Token => end.Token;
@@ -35,6 +43,9 @@ internal sealed class WaitScope : IDisposable
         catch (OperationCanceledException) when (end.IsCancellationRequested)
         {
             own.ThrowIfCancellationRequested();
+            // The caller's code must not continue within the host's announcement of its stop.
+            await Task.Delay(hasBegunLate ? lateDelay : TimeSpan.Zero, time, own)
+                .ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             throw new HandedBackException();
         }
     }

@@ -68,6 +68,8 @@ internal sealed class Journal
 
     public bool HasEffects => Steps.Any(step => step.MayHaveEffect);
 
+    private int LastEffect => Steps.LastOrDefault(step => step.MayHaveEffect)?.Number ?? -1;
+
     /// <summary>Whether a new call stands in the place of a recorded one with other arguments, which has needed no
     /// outside wait.</summary>
     public bool HasOtherArgumentsFor(CallIdentity call) =>
@@ -167,6 +169,21 @@ internal sealed class Journal
 
         // A change that an earlier run has begun after a timeout is now the reaction to this failure.
         var precedesChange = UnmatchedEffects > 0 && step.Intent is not null && !reply.IsDone && !reply.MayHaveEffect;
+        Record(step, reply, precedesChange);
+    }
+
+    /// <summary>Makes the calls that have changed nothing count as changes, so that a later run gets their replies.
+    /// </summary>
+    public void KeepUnchanged()
+    {
+        var lastEffect = LastEffect;
+        var unchanged = Steps.Where(step => step.Intent is not null && step.Reply is { IsDone: true, IsUnchanged: true });
+        foreach (var step in unchanged.Where(step => step.EndedAfter >= lastEffect).OrderBy(step => step.Position))
+            Record(step, new(step.Reply!) { IsUnchanged = false }, precedesChange: true);
+    }
+
+    private void Record(JournalStep step, EntityReply reply, bool precedesChange)
+    {
         step.End(reply, reply.MayHaveEffect, precedesChange ? step.Number : lastStep, replyCount++);
         var rest = reply.ToByteArray().AsMemory();
         do
@@ -299,7 +316,7 @@ internal sealed class Journal
 
     private void ForgetWhatNoEffectDependsOn()
     {
-        var lastEffect = Steps.LastOrDefault(step => step.MayHaveEffect)?.Number ?? -1;
+        var lastEffect = LastEffect;
         foreach (var step in Steps.Where(step => step.EndedAfter >= lastEffect || step.EndedAfter < 0).ToList())
         {
             // Such a read keeps its place without a reply, or it would take that of a later equal read.

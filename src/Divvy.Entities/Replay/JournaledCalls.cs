@@ -149,6 +149,13 @@ internal abstract class JournaledCalls
     /// <summary>Says that the run has not made all recorded changes; null: it has.</summary>
     public string? FindMissingCall() => IsReplaying ? DescribeMissingCall() : null;
 
+    /// <inheritdoc cref="Journal.KeepUnchanged"/>
+    public void KeepUnchanged()
+    {
+        lock (gate)
+            journal.KeepUnchanged();
+    }
+
     /// <summary>Waits for what must precede any call.</summary>
     protected virtual Task PrepareAsync() => Task.CompletedTask;
 

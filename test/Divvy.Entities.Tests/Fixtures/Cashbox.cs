@@ -11,6 +11,8 @@ public sealed class Cashbox(Script script, EntityClient entities) : Entity<Cashb
         return State.Sum;
     }
 
+    public long Fill(long amount) => State.Sum += amount;
+
     public bool TryTake(long amount)
     {
         if (State.Sum < amount)
@@ -59,6 +61,13 @@ public sealed class Cashbox(Script script, EntityClient entities) : Entity<Cashb
 
     [Awaitable]
     public async Task<bool?> Marked(string name) => await GetDictionary<string, int>("marks").ContainsKeyAsync(name) ? true : null;
+
+    [Awaitable]
+    public async Task<bool?> Emptied()
+    {
+        await script.RunAsync("emptied", default);
+        return State.Sum == 0 ? true : null;
+    }
 
     [Awaitable]
     public string? User() => State.Outcome is null ? null : CallContext.User;

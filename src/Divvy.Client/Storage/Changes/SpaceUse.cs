@@ -68,7 +68,7 @@ internal struct SpaceUse
         Growth += growth;
         if (isApplicationValue)
             applicationGrowth += growth;
-        if (change.Kind == ValueKind.KeyReceipt)
+        if (!isApplicationValue && Bookkeeping.IsOfKeys(key.Name))
             receiptGrowth += growth;
         if (!isApplicationValue)
             NoteCleanup(change, before);

@@ -390,7 +390,7 @@ internal sealed class ShardValues(string shard, long maxBytes, ResidentValues re
     {
         Count += (value is null ? 0 : 1) - (former is null ? 0 : 1);
         var growth = SpaceUse.RoomOf(key, value) - SpaceUse.RoomOf(key, former);
-        if (Bookkeeping.IsKeyReceipt(key.Name))
+        if (Bookkeeping.IsOfKeys(key.Name))
             receiptBytes += growth;
         else
             storedBytes += growth;

@@ -5,7 +5,8 @@ namespace Divvy.Client.Storage;
 /// <summary>The callbacks that wait for changes of a shard's values. Use it under the shard's lock.</summary>
 internal sealed class ValueWatchers
 {
-    /// <summary>Stands for all values of a key that a method can read: states, collections and timers.</summary>
+    /// <summary>Stands for all values of a key that a method can read: states, collections, timers and the number
+    /// of the last event.</summary>
     public const string AnyData = Bookkeeping.PagePrefix;
 
     private readonly Dictionary<StateKey, Action> watchers = [];
@@ -25,7 +26,7 @@ internal sealed class ValueWatchers
         if (watchers.Count == 0)
             return;
         watchers.GetValueOrDefault(change.Key)?.Invoke();
-        if (change.Kind.IsData() || change.Kind == ValueKind.Timer)
+        if (change.Kind.IsData() || change.Kind is ValueKind.Timer or ValueKind.Last)
             watchers.GetValueOrDefault(change.Key with { Name = AnyData })?.Invoke();
     }
 

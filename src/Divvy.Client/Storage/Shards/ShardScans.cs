@@ -33,22 +33,6 @@ internal static class ShardScans
         return page with { Entries = [.. page.Entries.Where(one => one.ExpiresMs == 0 || nowMs < one.ExpiresMs)] };
     }
 
-    /// <inheritdoc cref="ISelectiveEngine.ReadPartsAsync"/>
-    public static async ValueTask<StatePage> ReadPartsAsync(this OpenShard shard, IReadOnlyList<StateKey> parts)
-    {
-        if (shard.Engine is ISelectiveEngine selective)
-        {
-            return await shard.Reader.ReadAsync((_, claim, token) => selective.ReadPartsAsync(claim, parts, token))
-                .ConfigureAwait(false);
-        }
-
-        List<string> keys = [.. parts.Select(part => part.Key).Distinct()];
-        var page = await shard.Reader.ReadAsync((engine, claim, token) => engine.ReadAsync(claim, keys, token))
-            .ConfigureAwait(false);
-        var wanted = parts.ToHashSet();
-        return page with { Entries = [.. page.Entries.Where(entry => wanted.Contains(KeyCache.PartOf(entry.Key)))] };
-    }
-
     /// <summary>The stored values that are due until a time. It can miss those that are written meanwhile.</summary>
     /// <param name="shard">The shard.</param>
     /// <param name="untilMs">Unix time.</param>

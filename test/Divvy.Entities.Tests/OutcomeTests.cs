@@ -1,6 +1,9 @@
 using Divvy.Client.AspNetCore;
 using Divvy.Client.Calls;
+using Divvy.Client.Hosting;
 using Divvy.Client.Storage;
+using Divvy.Core.Keys;
+using Divvy.Entities.Protocol;
 using Divvy.Entities.Tests.Fixtures;
 using Divvy.Testing;
 using Divvy.TestKit;
@@ -127,7 +130,7 @@ public sealed class OutcomeTests
         await box.AddAsync(60).WaitAsync(TimeSpan.FromSeconds(15));
 
         (await Task.WhenAll(waits).Within("the outcomes")).ShouldAllBe(sum => sum == 60);
-        Enumerable.Range(0, 40).Count(_ => polls.Enter()).ShouldBeLessThanOrEqualTo(30);
+        Enumerable.Range(0, 40).Count(_ => polls.Enter(isForwarded: false)).ShouldBeLessThanOrEqualTo(30);
     }
 
     [Fact]
@@ -189,6 +192,28 @@ public sealed class OutcomeTests
 
         using var response = await waiting.Within("the response");
         $"{(int)response.StatusCode} {await response.Content.ReadAsStringAsync()}".ReplaceLineEndings(" ").ShouldMatch(expected);
+    }
+
+    [Fact]
+    public async Task Poll_ThatHasFollowedItsShard_DoesNotHoldUpTheFormerOwner()
+    {
+        await using var world = await StartAsync();
+        var services = world.Cluster.OwnerOf("a").Services;
+        var host = services.GetRequiredKeyedService<ShardHost>(World.Space);
+        using var admission = host.TryEnter(world.ShardsOf("a").Require(KeyHash.Of("a")).Shard.Shard)!;
+        var shard = new Shard(host, admission, "a") { IsForwarded = true };
+        EntityRequest[] polls =
+        [
+            new() { Type = nameof(Cashbox), Call = new() { Invocation = new() { Method = "Outcome" } }, WaitMs = 600_000 },
+            new() { Type = nameof(Probe), EventsAfter = 0 },
+        ];
+
+        foreach (var poll in polls)
+        {
+            var reply = await services.GetRequiredKeyedService<EntityHost>(World.Space).HandleAsync(shard, poll, default).AsTask().Within("the reply");
+
+            reply.PauseMs.ShouldBe(PollLimit.BusyPauseMs);
+        }
     }
 
     [Fact]

@@ -141,7 +141,8 @@ internal static class LocalCall
             {
                 var deadline = new Deadline(door.Time, dueMs);
                 var reply = await method
-                    .InvokeAsync(door.Host, admission, key, request, deadline, isOfHost: true, ending.Token)
+                    .InvokeAsync(
+                        door.Host, admission, key, request, deadline, isOfHost: true, isForwarded: false, ending.Token)
                     .ConfigureAwait(false);
                 return admission.MayRelease() ? reply : throw new OwnershipLostException(admission.Shard);
             }

@@ -46,6 +46,9 @@ public sealed class Shard
     /// <summary>Whether it is a call that a host has sent directly. No other caller may supply a checkpoint.</summary>
     internal bool IsOfHost { get; init; }
 
+    /// <summary>Whether it is a call that the former owner has passed on, which cannot stop before it ends.</summary>
+    internal bool IsForwarded { get; init; }
+
     /// <summary>Counts the request as an error, although it has a response.</summary>
     internal void NoteFailure() => admission.NoteFailure();
 

@@ -22,7 +22,7 @@ internal sealed class EventPolls(EntityContext context)
         var changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Action wake = () => changed.TrySetResult();
         open.Watch(last, wake);
-        var mayWait = context.Polls.Enter();
+        var mayWait = context.Polls.Enter(shard.IsForwarded);
         try
         {
             await (hold?.Loaded ?? Task.CompletedTask).WaitAsync(cancellationToken).ConfigureAwait(false);

@@ -20,7 +20,7 @@ internal sealed class OutcomePolls(EntityContext context, OpenShard shard, TurnR
     public async Task<EntityReply> ReadAsync(string key, EntityRequest request, TurnCaller caller)
     {
         var watch = Enter(key);
-        var mayWait = context.Polls.Enter();
+        var mayWait = context.Polls.Enter(caller.Shard!.IsForwarded);
         try
         {
             var reply = await WaitAsync(watch, request, caller, mayWait).ConfigureAwait(false);

@@ -12,8 +12,9 @@ internal sealed class PollLimit(int maxCalls)
 
     private int waiting;
 
-    /// <summary>Returns whether the poll may wait. Call <see cref="Leave"/> in either case.</summary>
-    public bool Enter() => Interlocked.Increment(ref waiting) <= 3L * maxCalls / 4;
+    /// <summary>Returns whether the poll may wait. Call <see cref="Leave"/> in either case. A poll that has followed
+    /// its shard would hold up the stop of the instance that it has passed.</summary>
+    public bool Enter(bool isForwarded) => Interlocked.Increment(ref waiting) <= 3L * maxCalls / 4 && !isForwarded;
 
     public void Leave() => Interlocked.Decrement(ref waiting);
 }

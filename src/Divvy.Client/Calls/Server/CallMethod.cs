@@ -95,10 +95,16 @@ internal sealed class CallMethod<TRequest, TReply>(IShardCallHandler<TRequest, T
         TRequest request,
         Deadline deadline,
         bool isOfHost,
+        bool isForwarded,
         CancellationToken cancellationToken)
     {
         RequestKey.Enter(host.Namespace, admission, key);
-        var shard = new Shard(host, admission, key) { Deadline = deadline, IsOfHost = isOfHost };
+        var shard = new Shard(host, admission, key)
+        {
+            Deadline = deadline,
+            IsOfHost = isOfHost,
+            IsForwarded = isForwarded,
+        };
         var hash = LeasedKey.HashOf(key);
         var taken = host.Copies.BeginWriteAsync(admission.Shard, hash, writer: null);
         // Asked once: it may complete at any moment.

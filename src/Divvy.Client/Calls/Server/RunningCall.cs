@@ -32,6 +32,8 @@ internal abstract class RunningCall : OngoingCall, IQueuedWork
 
     protected bool IsOfHost { get; private set; }
 
+    protected bool IsForwarded { get; private set; }
+
     /// <summary>The line's reader runs it, and sends its answer with others.</summary>
     protected bool IsInline { get; private set; }
 
@@ -53,6 +55,7 @@ internal abstract class RunningCall : OngoingCall, IQueuedWork
         Within = head.Within.IsEmpty ? null : Encoding.UTF8.GetString(head.Within);
         Parent = TraceContext.Read(head.Trace);
         IsOfHost = Line.IsOfHost(head);
+        IsForwarded = head.IsForwarded;
         if (Key is { } key)
             Admission.Note(key);
     }
@@ -97,6 +100,7 @@ internal abstract class RunningCall : OngoingCall, IQueuedWork
     {
         (Line, Admission, Place, Key, Within, Parent, activity) = (null!, null!, null!, null, null, default, null);
         IsOfHost = false;
+        IsForwarded = false;
     }
 }
 
@@ -120,7 +124,8 @@ internal sealed class RunningCall<TRequest, TReply> : RunningCall
         try
         {
             var deadline = new Deadline(Line.Door.Time, DueMs);
-            reply = method.InvokeAsync(Line.Host, Admission, Key, request, deadline, IsOfHost, Token).GetAwaiter();
+            reply = method.InvokeAsync(Line.Host, Admission, Key, request, deadline, IsOfHost, IsForwarded, Token)
+                .GetAwaiter();
         }
         catch (Exception failure)
         {

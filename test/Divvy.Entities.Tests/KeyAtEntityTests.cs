@@ -1,3 +1,4 @@
+using System.Security.Claims;
 using Divvy.Client.AspNetCore;
 using Divvy.Client.Storage;
 using Divvy.Entities.Protocol;
@@ -31,6 +32,7 @@ public sealed class KeyAtEntityTests
         using var repeat = await Web.SendAsync(world.Cluster.Instances[0], $"{path}5", "\"one\"", null, "Login: sub=ann,plan=new", "X-Unknown: 2");
 
         (await repeat.Content.ReadAsStringAsync(), repeat.Headers.Contains("Idempotent-Replayed")).ShouldBe(("5", true));
+        (await PostAsync(world, $"{path}5", $"Login: {ClaimTypes.NameIdentifier}=ann")).ShouldBe("200 5");
         (await PostAsync(world, $"{path}6", "Login: sub=ann")).ShouldMatch("^422 .*KeyReused");
         (await PostAsync(world, $"{path}5", "Login: sub=bob")).ShouldBe("200 10");
         (await PostAsync(world, $"{path}5", "Login: sub=ann,tenant=b")).ShouldBe("200 15");
@@ -51,6 +53,19 @@ public sealed class KeyAtEntityTests
         (await PostAsync(world, "/boxes/c/region?region=us")).ShouldMatch("^422 .*KeyReused");
         (await PostAsync(world, "/boxes/d/add?amount=1")).ShouldBe("200 1");
         (await PostAsync(world, "/boxes/d/as-user")).ShouldMatch("^422 .*KeyReused");
+    }
+
+    [Fact]
+    public async Task Key_LastsAsLongAsTheProcessOfItsEndpointSays()
+    {
+        await using var world = await StartAsync();
+        var front = world.Cluster.Instances.First(one => one != world.Cluster.OwnerOf("a"));
+        front.Services.GetRequiredKeyedService<EntityTransport>(World.Space).Options.IdempotencyRetention = TimeSpan.FromHours(10);
+        await Web.PostAsync(front, "/boxes/a/add?amount=5");
+
+        await world.AdvanceAsync(TimeSpan.FromHours(9));
+
+        (await Web.PostAsync(front, "/boxes/a/add?amount=5")).ShouldBe("200 5");
     }
 
     [Fact]
@@ -100,6 +115,14 @@ public sealed class KeyAtEntityTests
 
             (await CashboxOf(world, $"a{key}").SumAsync(), await CashboxOf(world, "other").SumAsync()).ShouldBe((sum, 0));
         }
+    }
+
+    [Fact]
+    public async Task Iterator_GetsNoIdentifier_BecauseItsRepeatWouldGetAnother()
+    {
+        await using var world = await StartAsync();
+
+        (await PostAsync(world, "/boxes/a/iterator")).ShouldMatch("^500 .*it uses NewId");
     }
 
     [Fact]
@@ -348,6 +371,7 @@ public sealed class KeyAtEntityTests
         boxes.MapPost("/class", (string id) => entities.Get<Probe>(id).AppendAsync("x"));
         boxes.MapPost("/own-key", (string id) => entities.Get<Cashbox>(id).WithIdempotencyKey($"{Guid.NewGuid()}").AddAsync(1));
         boxes.MapPost("/new-id", (string id) => entities.Get<Cashbox>(id).EchoAsync($"{entities.NewId()}"));
+        boxes.MapPost("/iterator", () => AsyncEnumerable.Range(0, 1).Select(_ => entities.NewId()));
         boxes.MapPost("/store", (string id, ShardStore store) => store.SetAsync(id, 1)).RequireShard("id");
         routes.MapControllers().WithIdempotencyKey();
 

@@ -1,12 +1,15 @@
 using System.Text;
+using Divvy.Client.Hosting;
 using Divvy.Client.Storage;
 using Divvy.Core.Keys;
 using Divvy.Entities.Protocol;
 using Divvy.Entities.Tests.Fixtures;
+using Divvy.Rpc.Sharding;
 using Divvy.StorageFormats;
 using Divvy.StorageFormats.Shapes;
 using Divvy.TestKit;
 using Divvy.TestKit.Databases;
+using Google.Protobuf;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Divvy.Entities.Tests;
@@ -18,6 +21,7 @@ public sealed class KeyReceiptTests(Postgres postgres) : IClassFixture<Postgres>
     [Theory]
     [InlineData(ValueLoading.Resident, false)]
     [InlineData(ValueLoading.Resident, true)]
+    [InlineData(ValueLoading.OnDemand, false)]
     [InlineData(ValueLoading.OnDemand, true)]
     public async Task Receipts_AreSmall_FollowTheirShard_AndAreDeletedAfterTheRetention(ValueLoading loading, bool hasDatabase)
     {
@@ -45,6 +49,44 @@ public sealed class KeyReceiptTests(Postgres postgres) : IClassFixture<Postgres>
             },
             "the deletion of the receipts");
         (await AddAsync(world, key, 300)).ShouldBe(302);
+    }
+
+    [Fact]
+    public async Task Servers_ReadAKeyWithoutItsReceipts_AndAReceiptAlone()
+    {
+        await using var world = await StartAsync();
+        await Task.WhenAll(Enumerable.Range(0, 200).Select(number => AddAsync(world, "ä/𝒜", number)));
+        var stored = (await world.ExportAsync()).ConvertAll(one => one.Key).FindAll(one => one.Key == "ä/𝒜");
+        var receipts = stored.FindAll(one => Bookkeeping.IsKeyReceipt(one.Name));
+        var shard = world.ShardsOf("ä/𝒜").Require(KeyHash.Of("ä/𝒜"));
+
+        var page = await shard.ReadPartsAsync([.. receipts[80..], new("ä/𝒜"), new("ä/𝒜", $"{receipts[0].Name}x")]);
+
+        page.Entries.Select(one => one.Key).ShouldBe(stored.Except(receipts[..80]), ignoreOrder: true);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Receipts_ThatAreWrittenDuringAMove_ArriveWithTheOthers(bool hasDatabase)
+    {
+        await using var world = await StartAsync(database: hasDatabase ? postgres.Connection : null);
+        var key = $"moved-{hasDatabase}";
+        var count = 0;
+        for (var move = 0; move < 4; move++)
+        {
+            var moving = world.Cluster.MoveAsync(key);
+            do
+            {
+                await AddAsync(world, key, count++);
+            }
+            while (!moving.IsCompleted);
+            await moving;
+        }
+
+        var repeats = await Task.WhenAll(Enumerable.Range(0, count).Select(number => AddAsync(world, key, number)));
+
+        repeats.ShouldBe(Enumerable.Range(1, count).Select(sum => (long)sum));
     }
 
     [Fact]
@@ -178,17 +220,14 @@ public sealed class KeyReceiptTests(Postgres postgres) : IClassFixture<Postgres>
     }
 
     [Theory]
-    [InlineData(ValueLoading.Resident, true)]
-    [InlineData(ValueLoading.OnDemand, false)]
-    public async Task Receipt_ThatAnOwnerCouldNotFindAlone_HasTheFullForm(ValueLoading loading, bool hasOlderOwner)
+    [InlineData(ValueLoading.Resident)]
+    [InlineData(ValueLoading.OnDemand)]
+    public async Task Receipt_BesideAnOlderOwner_HasTheFullForm(ValueLoading loading)
     {
         await using var world = await StartAsync(loading: loading);
-        if (hasOlderOwner)
-        {
-            await AddAsync(world, "a", -1);
-            world.Cluster.OwnerOf("a").Services.GetRequiredKeyedService<EntityTransport>(World.Space).OlderInstances.ObserveOwner(EntityRequest.KeysProtocol - 1);
-            (await AddAsync(world, "a", -1)).ShouldBe(1);
-        }
+        await AddAsync(world, "a", -1);
+        world.Cluster.OwnerOf("a").Services.GetRequiredKeyedService<EntityTransport>(World.Space).OlderInstances.ObserveOwner(EntityRequest.KeysProtocol - 1);
+        (await AddAsync(world, "a", -1)).ShouldBe(1);
 
         var sum = await AddAsync(world, "a", 1);
 
@@ -210,6 +249,23 @@ public sealed class KeyReceiptTests(Postgres postgres) : IClassFixture<Postgres>
         older.MayLackKeyReceipts.ShouldBeTrue();
         time.Advance(TimeSpan.FromMinutes(2));
         older.MayLackKeyReceipts.ShouldBeFalse();
+    }
+
+    [Fact]
+    public async Task Import_OfVersion4_CountsAsASessionOfThatVersion()
+    {
+        await using var world = await StartAsync();
+        var services = world.Cluster.OwnerOf("a").Services;
+        var shards = world.ShardsOf("a");
+        var exported = ShapeImport.Detach(shards.Shapes.Record!);
+        exported.Sessions[0].WritesMarks = false;
+        var order = new ShapesOrder { Exported = ByteString.CopyFrom(exported.Pack()) };
+
+        var response = await new OperatorShapes(services.GetRequiredKeyedService<ShardHost>(World.Space), shards).RunAsync(order, default);
+
+        response.Outcome.ShouldBe(OperatorOutcome.Done, response.Cause);
+        await shards.ShapeGuard!.RefreshAsync(default);
+        shards.Shapes.Record!.Version4UntilMs.ShouldBeGreaterThan(shards.Time.GetUtcNow().ToUnixTimeMilliseconds());
     }
 
     private static Task<long> AddAsync(World world, string key, int number) => world.ClientFor(key).Get<Cashbox>(key).WithIdempotencyKey($"{number}").AddAsync(1);

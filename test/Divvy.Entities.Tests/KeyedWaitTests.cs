@@ -1,5 +1,4 @@
 using Divvy.Entities.Tests.Fixtures;
-using Divvy.TestKit;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;

@@ -110,7 +110,9 @@ internal sealed class InterpreterProcess
         var http = new DefaultHttpContext { RequestServices = context.Services };
         http.User = new(new ClaimsIdentity([new("client_id", user)], "key"));
         http.Request.Method = HttpMethods.Post;
-        http.Request.Path = $"/{job.Path}";
+        // The calls to one entity are requests to one endpoint, with different arguments.
+        http.Request.Path = $"/{entity ?? job.Path}";
+        http.Request.QueryString = entity is null ? default : QueryString.Create("job", job.Path);
         http.Request.Headers[IdempotentEndpoint.Header] = key;
         http.Request.RouteValues[RouteValue] = entity;
         http.Response.Body = body;

@@ -26,9 +26,7 @@ public sealed class EntityClient
     /// key. It is the same when the request runs again, so pass it to other systems as their idempotency key. Otherwise
     /// it is null.</summary>
     /// <exception cref="InvalidOperationException">The endpoint has <c>WithIdempotencyKeyAt</c>.</exception>
-    public Guid? RequestId => SingleCall.Current is { HasEnded: false } single
-        ? throw single.RejectIdentifier(nameof(RequestId))
-        : KeyedRequest.Handler?.UseId();
+    public Guid? RequestId => KeyedRequest.FindSourceOf(nameof(RequestId))?.UseId();
 
     /// <summary>Creates an identifier, for example the key of a new entity. In a turn, and in an HTTP request with an
     /// idempotency key, each run gets the same identifiers in the same order. Elsewhere it is random.</summary>
@@ -37,9 +35,7 @@ public sealed class EntityClient
     {
         if (EntityTurn.Current is { IsRunning: true } turn)
             return turn.NewId();
-        return SingleCall.Current is { HasEnded: false } single
-            ? throw single.RejectIdentifier(nameof(NewId))
-            : KeyedRequest.Handler?.NewId() ?? Guid.NewGuid();
+        return KeyedRequest.FindSourceOf(nameof(NewId))?.NewId() ?? Guid.NewGuid();
     }
 
     /// <summary>Gets a reference to an entity. Every key has one; it needs no creation.</summary>

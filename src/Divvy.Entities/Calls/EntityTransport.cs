@@ -345,7 +345,8 @@ internal sealed class EntityTransport : IReplyPolicy, IDisposable
         using var patience = new SafeTimeout(greetFor, Time);
         try
         {
-            var request = new EntityRequest { ListFrom = $"{ulong.MaxValue:x16}", ListLimit = 1, CountsKeys = countsKeys };
+            var request = new EntityRequest { ListFrom = $"{ulong.MaxValue:x16}", ListLimit = 1 };
+            request.CountsKeys = countsKeys;
             var reply = await SendListAsync(shard, request, patience.Token).ConfigureAwait(false);
             OlderInstances.ObserveOwner(reply.Protocol);
             return reply;

@@ -6,6 +6,8 @@ public sealed class EntityOptions
     /// <summary>How long a receipt outlasts its caller's patience. It covers clocks that differ, and pauses.</summary>
     internal static readonly TimeSpan ReceiptMargin = TimeSpan.FromMinutes(2);
 
+    internal static readonly TimeSpan MaxRetention = TimeSpan.FromDays(30);
+
     /// <summary>The time limit for a call, including retries. Keep it above the session TTL, so that callers do not
     /// notice a crash of the owner. At most one hour. Default: 30 seconds.</summary>
     public TimeSpan CallTimeout { get; set; } = TimeSpan.FromSeconds(30);
@@ -63,7 +65,8 @@ public sealed class EntityOptions
 
     internal IEnumerable<string> Errors()
     {
-        var (errors, least, month) = (new OptionErrors(), TimeSpan.FromMilliseconds(1), TimeSpan.FromDays(30));
+        var errors = new OptionErrors();
+        var least = TimeSpan.FromMilliseconds(1);
         errors.InRange(CallTimeout, least, TimeSpan.FromHours(1));
         errors.Check(
             TurnTimeout, TurnTimeout >= least && TurnTimeout < CallTimeout, "above 0 and less than CallTimeout");
@@ -71,10 +74,10 @@ public sealed class EntityOptions
         errors.Positive(MaxOutbox);
         errors.Positive(MaxParked);
         errors.Positive(MaxAttempts);
-        errors.InRange(IdempotencyRetention, least, month);
+        errors.InRange(IdempotencyRetention, least, MaxRetention);
         errors.NotNegative(MaxIdempotencyBytes);
         errors.Positive(MaxEvents);
-        errors.InRange(EventRetention, least, month);
+        errors.InRange(EventRetention, least, MaxRetention);
         errors.NotNegative(IdleTimeout);
         errors.NotNegative(MaxIdleBytes);
         return errors;

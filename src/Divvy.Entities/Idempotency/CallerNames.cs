@@ -70,6 +70,14 @@ internal static class CallerNames
 
     private static readonly string[] transportCookiePrefixes = ["_ga_", ".AspNetCore.Antiforgery."];
 
+    /// <summary>Undoes <c>MapInboundClaims</c> for the claims that name a caller.</summary>
+    public static string WithoutMapping(string claim) => claim switch
+    {
+        ClaimTypes.NameIdentifier => "sub",
+        $"{Schemas}/identity/claims/tenantid" => "tid",
+        _ => claim,
+    };
+
     /// <summary>Whether a header holds a token that is renewed. It says nothing that a subject does not.</summary>
     public static bool IsCredential(string header) =>
         credentialHeaders.Contains(header) || header.StartsWith("X-MS-Token-", StringComparison.OrdinalIgnoreCase);

@@ -12,13 +12,13 @@ namespace Divvy.Entities;
 /// Call <see cref="LoadAsync"/> first. Thread-safe.</summary>
 /// <remarks>The receipt is compact unless an owner may follow that knows only the full form. A compact one is a value
 /// that is loaded alone, and exists only while its entity has a secret.</remarks>
-internal sealed class KeyReceipt(EntityTurn turn, string name) : IDisposable
+internal sealed class KeyReceipt(EntityTurn turn, Once once) : IDisposable
 {
     /// <summary>96 bits tell apart far more keys than one entity can have.</summary>
     private const int NameBytes = 12;
 
-    private readonly StateKey full = turn.KeyOf(ValueKind.Once, name);
-    private readonly StateKey compact = turn.KeyOf(ValueKind.KeyReceipt, ShortName(name));
+    private readonly StateKey full = turn.KeyOf(ValueKind.Once, once.Name);
+    private readonly StateKey compact = turn.KeyOf(ValueKind.KeyReceipt, ShortName(once.Name));
     private readonly StateKey secret = turn.KeyOf(ValueKind.Once, Bookkeeping.KeySecret);
     private readonly Lock gate = new();
     private KeyLoader.Hold? hold;
@@ -26,6 +26,12 @@ internal sealed class KeyReceipt(EntityTurn turn, string name) : IDisposable
 
     /// <summary>Whether a new receipt gets the compact form.</summary>
     public bool IsCompact { get; private set; }
+
+    /// <summary>How long the key is remembered. A process that hosts no entities can ask for more than the owner's.
+    /// </summary>
+    public TimeSpan Retention => TimeSpan.FromMilliseconds(Math.Max(
+        turn.Context.Options.IdempotencyRetention.TotalMilliseconds,
+        Math.Min(once.RetentionMs, EntityOptions.MaxRetention.TotalMilliseconds)));
 
     /// <summary>Whether the store can have a compact receipt that is not in memory.</summary>
     private bool IsUnloaded => turn.Shard.Loader is not null && hold is null;
@@ -42,11 +48,9 @@ internal sealed class KeyReceipt(EntityTurn turn, string name) : IDisposable
     {
         var shard = turn.Shard;
         await turn.Context.Transport.GreetOwnersAsync().ConfigureAwait(false);
-        // Another engine would read all receipts of the entity to find one.
-        var findsOne = shard.Loader is null || shard.Engine is ISelectiveEngine;
         // The call of a request without a record looks like one with a key, and its repeat reads the full form.
         var older = turn.Context.Transport.OlderInstances;
-        IsCompact = findsOne && !older.MayLackKeyReceipts && !older.MayBePresent;
+        IsCompact = !older.MayLackKeyReceipts && !older.MayBePresent;
         if (IsCompact && mayCreate)
             Space.Prepare();
         if (shard.Loader is not { } loader)

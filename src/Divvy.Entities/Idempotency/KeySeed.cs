@@ -47,7 +47,7 @@ internal sealed class KeySeed(EntityTurn turn, EntityRequest request, Once once,
             return false;
         var options = turn.Context.Options;
         // It outlasts the call's journal, whose expiry is rounded up by a quarter.
-        var life = (1.25 * options.IdempotencyRetention) + options.CallTimeout + options.TurnTimeout;
+        var life = (1.25 * key.Retention) + options.CallTimeout + options.TurnTimeout;
         var expiresMs = turn.Context.ExpiryAfter(life, turn.Key);
         if (stored?.ExpiresMs >= expiresMs)
             return false;

@@ -22,7 +22,7 @@ internal sealed class KeyedCall : IDisposable
         this.turn = turn;
         this.request = request;
         Once = once;
-        receipt = new(turn, once.Name);
+        receipt = new(turn, once);
         received = new(request.Call.Invocation, once.IsOfRequest ? once : null);
         seed = new(turn, request, once, receipt, received);
     }
@@ -95,7 +95,7 @@ internal sealed class KeyedCall : IDisposable
         if (!reply.HasChanged)
             return;
         var kept = received.Identify(new() { Reply = reply, Once = Once }, turn);
-        var expiresMs = receipt.ExpiryAfter(turn.Context.Options.IdempotencyRetention);
+        var expiresMs = receipt.ExpiryAfter(receipt.Retention);
         turn.Changes.KeyReceipt = transaction => receipt.Store(transaction, kept, expiresMs);
     }
 
@@ -114,7 +114,7 @@ internal sealed class KeyedCall : IDisposable
     /// <summary>A client can repeat a request until its work has an outcome, however long that takes.</summary>
     private void Renew(ShardTransaction transaction)
     {
-        var retention = turn.Context.Options.IdempotencyRetention;
+        var retention = receipt.Retention;
         if (receipt.Find(transaction) is not var (stored, expiresMs) || stored.Reply.IsErased)
             return;
         if (expiresMs < turn.Context.NowMs + retention.TotalMilliseconds)

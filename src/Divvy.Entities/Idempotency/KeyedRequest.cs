@@ -24,6 +24,21 @@ internal sealed class KeyedRequest(Func<RequestName> name)
     /// <summary>The attempt that stores the response of the current code, in either form of its endpoint.</summary>
     public static RequestAttempt? Responder => SingleCall.Current?.Attempt ?? Handler;
 
+    /// <summary>The run of its handler if its key is at an entity; null: it has a record, or has not got that far.
+    /// </summary>
+    public SingleCall? Single { get; set; }
+
+    /// <summary>The attempt that gives identifiers to the current code; null: there is none.</summary>
+    /// <param name="member">What asks for one.</param>
+    /// <exception cref="InvalidOperationException">A repeat would get another. That includes the body of an iterator
+    /// that the handler has returned.</exception>
+    public static RequestAttempt? FindSourceOf(string member)
+    {
+        if (SingleCall.Current is { HasEnded: false } running)
+            throw running.RejectIdentifier(member);
+        return ambient.Value is { hasEnded: false, Single: { } ended } ? throw ended.RejectIdentifier(member) : Handler;
+    }
+
     /// <summary>From here on, this flow of control runs the handler, and not the endpoint's filters.</summary>
     public static void EnterHandler(RequestAttempt attempt) => handler.Value = attempt;
 

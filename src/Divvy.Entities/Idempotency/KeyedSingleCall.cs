@@ -17,6 +17,7 @@ internal sealed class KeyedSingleCall(
     /// <summary>Null: the request has no record, and its response is not replaced.</summary>
     private IdempotentExchange? recorded;
 
+    private KeyedRequest request = null!;
     private Once key = null!;
     private bool isKeyReused;
 
@@ -25,7 +26,7 @@ internal sealed class KeyedSingleCall(
 
     public async Task RunAsync(RequestDelegate endpoint)
     {
-        var request = new KeyedRequest(() => Search(settings.Scope).FilterName);
+        request = new(() => Search(settings.Scope).FilterName);
         request.Enter();
         context.Features.Set<IKeyedExchange>(this);
         var running = InvokeAsync(endpoint);
@@ -41,7 +42,8 @@ internal sealed class KeyedSingleCall(
         key = RequestKeys.AtEntity(context, settings.Scope, settings.Scope?.Invoke(context) ?? "");
         try
         {
-            return await new SingleCall(context, settings.Route!, this).RunAsync(handler).ConfigureAwait(false);
+            request.Single = new(context, settings.Route!, this);
+            return await request.Single.RunAsync(handler).ConfigureAwait(false);
         }
         catch (AnsweredException)
         {
@@ -61,6 +63,7 @@ internal sealed class KeyedSingleCall(
         await transport.GreetOwnersAsync().ConfigureAwait(false);
         if (recorded is not null || transport.OlderInstances.MayNeedRecords)
             return await SendWithRecordAsync(call, settings.Scope, cancellation).ConfigureAwait(false);
+        key.RetentionMs = (long)homes.Current.Options.IdempotencyRetention.TotalMilliseconds;
         var reply = await SendWithKeyAsync(call, key, cancellation).ConfigureAwait(false);
         if (reply.Outcome == Outcome.NeedsCheck)
         {

@@ -28,12 +28,12 @@ internal sealed class RequestCaller
 
     public RequestCaller(HttpContext context)
     {
-        Identity = IdentityOf(context);
+        Identity = IdentityOf(context, hasPlainNames: false);
         var subject = FindSubject(context.User);
         foreach (var claim in context.User.Claims.Where(claim => !CallerNames.TokenClaims.Contains(claim.Type)))
         {
             if (!IsIdentity(claim, subject))
-                Add(NameOf(claim), ValueOf(claim));
+                Add(NameOfClaim(claim.Type), ValueOf(claim));
         }
 
         foreach (var (header, values) in context.Request.Headers)
@@ -56,14 +56,19 @@ internal sealed class RequestCaller
     public IReadOnlyDictionary<string, string> Details => details;
 
     /// <inheritdoc cref="Identity"/>
-    public static string IdentityOf(HttpContext context)
+    /// <param name="context">The request.</param>
+    /// <param name="hasPlainNames">Whether a claim has the name that it has in a token, whatever ASP.NET Core has made
+    /// of that. The records of undeclared callers have the mapped names.</param>
+    public static string IdentityOf(HttpContext context, bool hasPlainNames = true)
     {
         SortedSet<string>? facts = null;
         var subject = FindSubject(context.User);
         foreach (var claim in context.User.Claims)
         {
-            if (IsIdentity(claim, subject))
-                (facts ??= new(StringComparer.Ordinal)).Add(Fact(NameOf(claim), ValueOf(claim)));
+            if (!IsIdentity(claim, subject))
+                continue;
+            var type = hasPlainNames ? CallerNames.WithoutMapping(claim.Type) : claim.Type;
+            (facts ??= new(StringComparer.Ordinal)).Add(Fact(NameOfClaim(type), ValueOf(claim)));
         }
 
         foreach (var (header, values) in context.Request.Headers)
@@ -137,7 +142,7 @@ internal sealed class RequestCaller
     private static bool IsIdentity(string header, bool hasSubject) =>
         CallerNames.TenantHeaders.Contains(header) || (!hasSubject && CallerNames.SubjectHeaders.Contains(header));
 
-    private static string NameOf(Claim claim) => $"the claim {claim.Type}";
+    private static string NameOfClaim(string type) => $"the claim {type}";
 
     private static string NameOf(string header) => $"the header {header.ToLowerInvariant()}";
 

@@ -176,9 +176,9 @@ internal sealed class Journal
     /// </summary>
     public void KeepUnchanged()
     {
-        var lastEffect = LastEffect;
-        var unchanged = Steps.Where(step => step.Intent is not null && step.Reply is { IsDone: true, IsUnchanged: true });
-        foreach (var step in unchanged.Where(step => step.EndedAfter >= lastEffect).OrderBy(step => step.Position))
+        var forgottenFrom = LastEffect;
+        var unchanged = Steps.Where(step => step is { Intent: not null, Reply: { IsDone: true, IsUnchanged: true } });
+        foreach (var step in unchanged.Where(step => step.EndedAfter >= forgottenFrom).OrderBy(step => step.Position))
             Record(step, new(step.Reply!) { IsUnchanged = false }, precedesChange: true);
     }
 

@@ -23,6 +23,7 @@ internal sealed class ValueService(IEtcdClient store, StoreLayout layout, StoreM
     {
         Require(StoreLayout.IsName(request.Namespace), "a namespace");
         Require(request.Hashes.Count <= ValueMethods.MaxChanges, $"at most {ValueMethods.MaxChanges} hashes");
+        Require(request.Names.Count <= ValueMethods.MaxChanges, $"at most {ValueMethods.MaxChanges} ranges of names");
         RequireCluster(request.Cluster, mirror);
         if (DuePages.CanRead(request) && FindTable(request.Namespace) is { } table)
             return await ReadDueAsync(table, request, context).ConfigureAwait(false);
@@ -97,16 +98,25 @@ internal sealed class ValueService(IEtcdClient store, StoreLayout layout, StoreM
         }
     }
 
-    /// <summary>'0' follows the '/' behind a hash.</summary>
     private static IEnumerable<EtcdRange> RangesOf(ReadValuesRequest request, ulong lastHash, string prefix) =>
-        from span in request.Hashes.Count > 0
-            ? request.Hashes.Select(hash => (First: hash, Last: hash))
-            : [(First: request.FirstHash, Last: lastHash)]
-        let first = $"{span.First:x16}"
-        let end = $"{span.Last:x16}0"
-        where string.CompareOrdinal(request.From, end) < 0
-        let start = string.CompareOrdinal(request.From, first) > 0 ? request.From : first
-        select EtcdRange.Between(prefix + start, prefix + end);
+        from span in SpansOf(request, lastHash)
+        where string.CompareOrdinal(request.From, span.End) < 0
+        let start = string.CompareOrdinal(request.From, span.First) > 0 ? request.From : span.First
+        select EtcdRange.Between(prefix + start, prefix + span.End);
+
+    /// <summary>The wanted paths, in their order. '0' follows the '/' behind a hash or a key.</summary>
+    private static IEnumerable<(string First, string End)> SpansOf(ReadValuesRequest request, ulong lastHash)
+    {
+        if (request.Hashes.Count == 0)
+            return [($"{request.FirstHash:x16}", $"{lastHash:x16}0")];
+        if (request.Names.Count == 0)
+            return request.Hashes.Select(hash => ($"{hash:x16}", $"{hash:x16}0"));
+        var spans =
+            from names in request.Names
+            let key = ValueCodec.PathOf(names.Key)
+            select (First: $"{key}/{names.First}", End: names.End is "" ? $"{key}0" : $"{key}/{names.End}");
+        return spans.OrderBy(span => span.First, StringComparer.Ordinal);
+    }
 
     /// <summary>A page of the values that were read below a prefix.</summary>
     public static ReadValuesResponse PageOf(IEnumerable<RangeResult> ranges, string prefix)

@@ -4,13 +4,17 @@ using Divvy.Core.Keys;
 using Divvy.Rpc;
 using Divvy.Rpc.InProcess;
 using Divvy.Rpc.Sharding;
+using Divvy.StorageFormats;
 using Google.Protobuf;
 
 namespace Divvy.Client.Storage;
 
 /// <summary>The default engine: the servers keep the values in their store. Thread-safe.</summary>
-internal sealed class ServerEngine(ServerChannels servers) : IStateEngine
+internal sealed class ServerEngine(ServerChannels servers) : IStateEngine, IPartEngine
 {
+    /// <summary>Follows the names of all receipts of idempotency keys.</summary>
+    private const string AfterReceipts = $"{Bookkeeping.PagePrefix}\x7f";
+
     private static readonly RpcCallOptions attempt = new() { Timeout = TimeSpan.FromSeconds(3) };
 
     private readonly ServerRotation rotation = new(servers, _ => TimeSpan.Zero);
@@ -71,23 +75,28 @@ internal sealed class ServerEngine(ServerChannels servers) : IStateEngine
     public async ValueTask<StatePage> ReadAsync(
         ShardClaim claim, IReadOnlyList<string> keys, CancellationToken cancellationToken)
     {
-        var (entries, wanted, stamp) = (new List<StateEntry>(), keys.ToHashSet(), default(WriteStamp?));
-        foreach (var hashes in keys.Select(key => KeyHash.Of(key)).Distinct().Order().Chunk(ValueMethods.MaxChanges))
-        {
-            var from = "";
-            do
-            {
-                // A server of an earlier version ignores the list, and returns everything between its ends.
-                var request = ReadOf(claim, hashes[0], hashes[^1], from);
-                request.Hashes.AddRange(hashes);
-                var page = await ReadAsync(request, cancellationToken).ConfigureAwait(false);
-                entries.AddRange(page.Entries.Where(entry => wanted.Contains(entry.Key.Key)));
-                (from, stamp) = (page.Next, stamp ?? page.Stamp);
-            }
-            while (from.Length > 0);
-        }
+        var hashes = keys.Select(key => KeyHash.Of(key)).Distinct().Order().Chunk(ValueMethods.MaxChanges);
+        var page = await ReadAllAsync(hashes.Select(some => ReadOf(claim, some)), cancellationToken)
+            .ConfigureAwait(false);
+        var wanted = keys.ToHashSet();
+        return page with { Entries = [.. page.Entries.Where(entry => wanted.Contains(entry.Key.Key))] };
+    }
 
-        return new(entries, "", stamp);
+    public async ValueTask<StatePage> ReadPartsAsync(
+        ShardClaim claim, IReadOnlyList<StateKey> parts, CancellationToken cancellationToken)
+    {
+        // The ranges of a request must not overlap, and a page is in that of its key.
+        var keys = parts.Where(part => part.Name is "").Select(part => part.Key).ToHashSet();
+        var apart = parts.Where(part => !(Bookkeeping.IsPage(part.Name) && keys.Contains(part.Key)));
+        var requests = apart.Distinct().Chunk(ValueMethods.MaxChanges / 2).Select(some =>
+        {
+            var request = ReadOf(claim, [.. some.Select(part => KeyHash.Of(part.Key)).Distinct().Order()]);
+            request.Names.AddRange(some.SelectMany(NamesOf));
+            return request;
+        });
+        var page = await ReadAllAsync(requests, cancellationToken).ConfigureAwait(false);
+        // A server of an earlier version returns a key's values for each request that names it.
+        return PartReads.Select(page with { Entries = [.. page.Entries.DistinctBy(entry => entry.Key)] }, parts);
     }
 
     public ValueTask<StatePage> ScanAsync(ShardClaim claim, string from, CancellationToken cancellationToken) =>
@@ -173,8 +182,47 @@ internal sealed class ServerEngine(ServerChannels servers) : IStateEngine
         From = from,
     };
 
+    /// <summary>A server of an earlier version ignores the list, and returns everything between its ends.</summary>
+    private ReadValuesRequest ReadOf(ShardClaim claim, ulong[] hashes)
+    {
+        var request = ReadOf(claim, hashes[0], hashes[^1], from: "");
+        request.Hashes.AddRange(hashes);
+        return request;
+    }
+
+    /// <summary>A key's pages are read with it, because the application can have names in their range.</summary>
+    private static IEnumerable<NameRange> NamesOf(StateKey part)
+    {
+        if (part.Name is not "")
+            return [new() { Key = part.Key, First = part.Name, End = $"{part.Name}\0" }];
+        var before = new NameRange { Key = part.Key, End = Bookkeeping.KeyReceiptPrefix };
+        return [before, new() { Key = part.Key, First = AfterReceipts }];
+    }
+
     private static WriteStamp? StampOf(ValueStamp? stamp) =>
         stamp is null ? null : new WriteStamp(stamp.Generation, stamp.Sequence);
+
+    /// <summary>Reads all pages of some requests. The stamp is that of the first.</summary>
+    private async ValueTask<StatePage> ReadAllAsync(
+        IEnumerable<ReadValuesRequest> requests, CancellationToken cancellationToken)
+    {
+        List<StateEntry> entries = [];
+        WriteStamp? stamp = null;
+        foreach (var request in requests)
+        {
+            var from = "";
+            do
+            {
+                var page = await ReadAsync(new(request) { From = from }, cancellationToken).ConfigureAwait(false);
+                entries.AddRange(page.Entries);
+                stamp ??= page.Stamp;
+                from = page.Next;
+            }
+            while (from.Length > 0);
+        }
+
+        return new(entries, "", stamp);
+    }
 
     private async ValueTask<StatePage> ReadAsync(ReadValuesRequest request, CancellationToken cancellationToken)
     {

@@ -1,4 +1,5 @@
 using Divvy.Rpc.Sharding;
+using Divvy.StorageFormats;
 
 namespace Divvy.Client.Storage;
 
@@ -17,13 +18,20 @@ internal sealed class RecentWrites(long claimed)
 
     private Period newer = new(claimed);
     private Period older = new(claimed);
+    private bool listsParts = true;
     private int ticks;
 
     public void Add(ChangeSet written, long sequence, bool hasTable)
     {
+        listsParts &= !hasTable;
         foreach (var (key, _) in written)
+        {
             newer.Keys[key.Key] = sequence;
-        if (newer.Keys.Count >= (hasTable ? MaxKeysBesideTable : MaxKeys))
+            if (listsParts && Bookkeeping.IsLoadedAlone(key.Name))
+                newer.Parts[key] = sequence;
+        }
+
+        if (newer.Keys.Count + newer.Parts.Count >= (hasTable ? MaxKeysBesideTable : MaxKeys))
             Rotate(sequence);
     }
 
@@ -42,7 +50,17 @@ internal sealed class RecentWrites(long claimed)
             note.Keys.Add(key);
             note.Sequences.Add(sequence);
         }
+
+        note.ListsParts = listsParts;
+        foreach (var (part, sequence) in older.Parts.Concat(newer.Parts))
+            note.Parts.Add(new WrittenPart { Key = part.Key, Name = part.Name, Sequence = sequence });
     }
+
+    /// <summary>The values that are loaded alone, and that were written after a stamp; null: the note does not say.
+    /// </summary>
+    public static List<StateKey>? PartsAfter(StoreNote? note, WriteStamp from) => note is { ListsParts: true }
+        ? [.. note.Parts.Where(one => one.Sequence > from.Sequence).Select(one => new StateKey(one.Key, one.Name))]
+        : null;
 
     /// <summary>The keys that were written between two stamps; null: the note does not say.</summary>
     public static List<string>? Between(StoreNote? note, WriteStamp from, WriteStamp to) =>
@@ -58,5 +76,8 @@ internal sealed class RecentWrites(long claimed)
     private sealed record Period(long After)
     {
         public Dictionary<string, long> Keys { get; } = [];
+
+        /// <summary>The same for their values that are loaded alone, of which a key can have millions.</summary>
+        public Dictionary<StateKey, long> Parts { get; } = [];
     }
 }

@@ -368,6 +368,16 @@ internal sealed class ShardValues(string shard, long maxBytes, ResidentValues re
             Store(part with { Name = name }, null);
     }
 
+    /// <summary>Does the same for a part of a resident key (<see cref="KeyCache.PartOf"/>).</summary>
+    public void ForgetPart(StateKey part)
+    {
+        var names = part.Name is ""
+            ? Of(part).All.Select(one => one.Name).Where(name => !Bookkeeping.IsLoadedAlone(name))
+            : [part.Name];
+        foreach (var name in names.ToList())
+            Store(part with { Name = name }, null);
+    }
+
     /// <summary>Removes the resident receipts of some keys from memory. No batch may change them.</summary>
     public void ForgetReceipts(IReadOnlySet<string> keys)
     {

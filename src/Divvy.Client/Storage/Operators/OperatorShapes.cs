@@ -42,12 +42,15 @@ internal sealed class OperatorShapes(ShardHost host, OpenShards shards)
             return Failed(OperatorOutcome.Retry, "its build does not fit the stored data");
         var target = ShapeRecord.Unpack(seen.Packed);
         var applicant = seen.Inform(shards.Shapes.ApplicantOf(scope.Session, host.InstanceId.Value), target);
-        var verdict = ShapeImport.Decide(target, ShapeRecord.Unpack(order.Exported.Span), applicant);
+        var exported = ShapeRecord.Unpack(order.Exported.Span);
+        var verdict = ShapeImport.Decide(target, exported, applicant);
         if (verdict.Rejection is { } causes)
             return Failed(OperatorOutcome.Rejected, $"{causes} {ShapeAdvice.Of(host.Namespace, causes)}");
-        if (ReferenceEquals(verdict.Record, target) || (verdict.NeedsEmptyTarget && !order.IsEmpty))
+        // The requests whose records an export of 0.4.0 has can still be repeated.
+        var record = seen.NoteVersion4(verdict.Record, exported);
+        if (ReferenceEquals(record, target) || (verdict.NeedsEmptyTarget && !order.IsEmpty))
             return new() { Outcome = OperatorOutcome.Done, NeedsEmptyNamespace = verdict.NeedsEmptyTarget };
-        var packed = verdict.Record.Pack();
+        var packed = record.Pack();
         if (packed.Length > ShapeRecord.MaxPackedBytes)
             return Failed(OperatorOutcome.TooLarge, "the record of the stored shapes would be too large");
         return await storage.SwapAsync(scope, seen.Packed, packed).ConfigureAwait(false)

@@ -32,7 +32,7 @@ internal sealed class OpenShard
         Reader = new FencedReader(this, committer, services);
         if (values.Cache is not { } cache)
             return;
-        Loader = new KeyLoader(gate, values, cache, new PartReads(this).ReadAsync, services.Trim);
+        Loader = new KeyLoader(gate, values, cache, this.ReadPartsAsync, services.Trim);
         sweep = new ExpirySweep(this, Loader, services.Time);
     }
 

@@ -57,9 +57,15 @@ internal sealed class ShardArrival(EngineClient client, ShardStoreOptions option
             var table = ShardTable.Of(client.FindTable(shard.Namespace), ShardClaim.Of(shard));
             if (table?.HasApplied(own.Sequence) == true)
                 return (LoadFromTable(shard, table, cancellationToken), own);
-            if (early is var (known, stamp) && RecentWrites.Between(note, stamp, previous) is { } changed
-                && await RefreshAsync(shard, known, changed, own, cancellationToken).ConfigureAwait(false))
-                return (known, own);
+            if (early is var (known, stamp) && RecentWrites.Between(note, stamp, previous) is { } changed)
+            {
+                var refreshing = RecentWrites.PartsAfter(note, stamp) is { } parts
+                    ? RefreshPartsAsync(shard, known, changed, parts, own, cancellationToken)
+                    : RefreshAsync(shard, known, changed, own, cancellationToken);
+                if (await refreshing.ConfigureAwait(false))
+                    return (known, own);
+            }
+
             var values = NewValues(shard);
             if (await ScanAsync(shard, values, null, own, cancellationToken).ConfigureAwait(false))
                 return (values, own);
@@ -148,6 +154,29 @@ internal sealed class ShardArrival(EngineClient client, ShardStoreOptions option
             if (!IsCurrent(page, own))
                 return false;
             Array.ForEach(some, key => values.Forget(key));
+            foreach (var entry in page.Entries)
+                values.Store(entry);
+            shard.ReportProgress();
+        }
+
+        return true;
+    }
+
+    /// <summary>Does the same without reading the pages and receipts that have not changed.</summary>
+    private async Task<bool> RefreshPartsAsync(
+        ShardContext shard, ShardValues values, List<string> keys, List<StateKey> parts, WriteStamp own,
+        CancellationToken cancellationToken)
+    {
+        var claim = ShardClaim.Of(shard);
+        var changed = keys.Select(key => new StateKey(key)).Union(parts);
+        foreach (var some in changed.Where(part => shard.Range.Contains(KeyHash.Of(part.Key))).Chunk(ReadSize))
+        {
+            var page = await client.AwaitAsync(
+                shard, () => PartReads.ReadAsync(client.Engine, claim, some, cancellationToken), cancellationToken)
+                .ConfigureAwait(false);
+            if (!IsCurrent(page, own))
+                return false;
+            Array.ForEach(some, values.ForgetPart);
             foreach (var entry in page.Entries)
                 values.Store(entry);
             shard.ReportProgress();

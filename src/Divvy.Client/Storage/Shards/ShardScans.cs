@@ -33,6 +33,10 @@ internal static class ShardScans
         return page with { Entries = [.. page.Entries.Where(one => one.ExpiresMs == 0 || nowMs < one.ExpiresMs)] };
     }
 
+    /// <inheritdoc cref="IPartEngine.ReadPartsAsync"/>
+    public static ValueTask<StatePage> ReadPartsAsync(this OpenShard shard, IReadOnlyList<StateKey> parts) =>
+        shard.Reader.ReadAsync((engine, claim, token) => PartReads.ReadAsync(engine, claim, parts, token));
+
     /// <summary>The stored values that are due until a time. It can miss those that are written meanwhile.</summary>
     /// <param name="shard">The shard.</param>
     /// <param name="untilMs">Unix time.</param>

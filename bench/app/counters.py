@@ -58,7 +58,7 @@ class Counters(Cluster):
 
     def load(self, seconds, key="math.random(1000)", connections=64, route="score"):
         """Returns the successful requests per second, and fails if more than one in a thousand are not. The routes "keyed" and
-        "at" get a new idempotency key each time. "at" has entities of its own, as it has where no other endpoint calls its method."""
+        "at" get a new idempotency key each time. "at" has entities of its own, as it has where no request with a record calls them."""
         script = pathlib.Path(self.directory, "load.lua")
         headers = "nil" if route == "score" else "{['Idempotency-Key'] = %r .. part .. '-' .. made}" % f"{time.time_ns()}-"
         prefix = "keeper" if route == "at" else "player"

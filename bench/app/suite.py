@@ -11,7 +11,7 @@ keyed     the same load on an entity, with a new Idempotency-Key in each request
           Keys are kept in records and at the entity, and expire after 30 s. "postgres" is the application "entities" on PostgreSQL.
 cold      the first 10 s of "http" on PostgreSQL
 records   memory of a node with the default limits for RECORDS (3,600,000) keyed requests, and the time of its restart.
-          With ROUTE=at, they keep their keys at the entities.
+          With ROUTE=at, they keep their keys at ENTITIES (1,000) entities.
 waits     WAITERS (10,000) requests wait for an outcome beside other calls, through a rolling deployment and a kill
 transfers an entity changes its state and sends a message to another
 size      the application's assemblies
@@ -104,10 +104,11 @@ def records(system):
     """One node holds all records, as each member of the embedded store does. The load fails if new keys are rejected."""
     with Counters(system, 1) as cluster:
         cluster.start_all()
+        key = f"math.random({os.environ.get('ENTITIES', 1000)})"
         began, made, sizes = now(), 0, []
         for wanted in RECORDS // 10, RECORDS:
             while made < wanted:
-                made += 10 * cluster.load(10, connections=512, route=os.environ.get("ROUTE", "keyed"))
+                made += 10 * cluster.load(10, key, connections=512, route=os.environ.get("ROUTE", "keyed"))
             # Meanwhile, the node releases the end of its log, and forgets which keys it has written lately.
             time.sleep(65)
             sizes.append((made, cluster.post(0, "/heap")))

@@ -2,6 +2,7 @@
 
 {{commit}}                      the date, or a fact of the origin
 {{NAME}}                        the command of a measurement
+{{NAME; commit}}                the date or such a fact, of one measurement
 {{NAME; FIGURE}}                the median of one of its figures
 {{NAME; FIGURE; range}}         the same, with the lowest and the highest value
 {{NAME; FIGURE; OTHER FIGURE}}  the median of each round's ratio
@@ -21,6 +22,8 @@ def evaluate(results, name, figure=None, other=None):
     measurement = results["measurements"][name]
     if figure is None:
         return f"`bench/run.py {measurement['command']}`"
+    if fact := measurement.get("origin", results["origin"] | {"date": results["date"]}).get(figure):
+        return fact
     values = measurement["figures"][figure]
     if other is None:
         return show(statistics.median(values))

@@ -1,7 +1,8 @@
-"""Writes docs/reference/performance.md and the README's figures, from one commit on one machine.
+"""Writes docs/reference/performance.md and the README's figures, from one commit on one machine unless a section names another.
 
 usage: bench/run.py page build               builds all that it measures
        bench/run.py page measure [NAME...]   runs the missing measurements, which takes about an hour, or repeats those named
+       bench/run.py page update NAME...      measures some on this commit and keeps the others; 'app build' suffices for 'app'
        bench/run.py page write               fills the templates in bench/page with the figures
        bench/run.py page check               fails if the pages differ from that
 
@@ -15,10 +16,10 @@ from rendering import render
 HERE = BENCH / "page"
 RESULTS = HERE / "figures.json"
 PRODUCT = "src", "Directory.Build.props", "Directory.Packages.props"
-BUILDS = ["app build current peers", "peers build divvy bare orleans", "gateway build", "coordination build", "collections build",
+BUILDS = ["app build current release peers", "peers build divvy bare orleans", "gateway build", "coordination build", "collections build",
           "effects build", "sources build"]
 MEASUREMENTS = {
-    "requests": "app keyed 5 entities postgres orleans",
+    "requests": "app keyed 5 entities entities@ postgres orleans",
     "cold": "app cold 1 entities postgres",
     "start": "app start 5 entities empty",
     "rest": "app rest 1 entities orleans",
@@ -84,11 +85,21 @@ def measure(*names):
         sys.exit("The applications are not of this commit. Run 'bench/run.py page build' first.")
     if results["origin"] != origin:
         results = {"origin": origin, "date": str(datetime.date.today()), "measurements": {}}
+    run_measurements(results, names)
+
+
+def update(*names):
+    if not names or not set(names) <= set(MEASUREMENTS):
+        sys.exit(f"Name some of these: {', '.join(MEASUREMENTS)}.")
+    run_measurements(read_results(), names, origin=describe_origin() | {"date": str(datetime.date.today())})
+
+
+def run_measurements(results, names, **facts):
     for name in names or find_missing(results):
         results["measurements"].pop(name, None)
         with tempfile.NamedTemporaryFile() as file:
             if run_command(MEASUREMENTS[name], FIGURES=file.name):
-                results["measurements"][name] = {"command": MEASUREMENTS[name], "figures": figures.read(pathlib.Path(file.name))}
+                results["measurements"][name] = {"command": MEASUREMENTS[name], **facts, "figures": figures.read(pathlib.Path(file.name))}
         one_line_each = re.sub(r"\[[^][]*\]", lambda values: " ".join(values[0].split()), json.dumps(results, indent=2))
         RESULTS.write_text(one_line_each + "\n")
     if failed := [name for name in find_missing(results) if name in names or not names]:
@@ -115,4 +126,4 @@ def check():
         sys.exit(f"{' and '.join(changed)}: change the template in bench/page, and run 'bench/run.py page write'.")
 
 
-COMMANDS = {command.__name__: command for command in (build, measure, write, check)}
+COMMANDS = {command.__name__: command for command in (build, measure, update, write, check)}

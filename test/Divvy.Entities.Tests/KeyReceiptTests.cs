@@ -191,7 +191,8 @@ public sealed class KeyReceiptTests(Postgres postgres) : IClassFixture<Postgres>
         var box = world.ClientFor("a").Get<Cashbox>("a");
         await box.WithIdempotencyKey("one").EchoAsync("private");
         await box.WithIdempotencyKey("two").CloseAsync("private");
-        var secret = ReceiptSeal.ReadSecret((await world.ValuesAsync("a", ValueKind.Once, nameof(Cashbox)))["~secret"].Bytes)!;
+        var secret = ReceiptSeal.ReadSecret((await world.ValuesAsync("a", ValueKind.Once, nameof(Cashbox)))["~secret"]);
+        secret.Length.ShouldBe(ReceiptSeal.SecretBytes);
 
         await box.RemoveAsync();
         await world.Cluster.WaitForEntitiesAsync();

@@ -16,6 +16,7 @@ internal sealed class PackedLeaf(ArraySegment<byte> slot)
 
     private const int HeadBytes = 4;
     private const int ValueBits = 10;
+    private const int MaxCandidates = 96;
 
     /// <summary>The size from which a value is large. As the length in a head, it marks such a value.</summary>
     private const int Large = (1 << ValueBits) - 1;
@@ -73,27 +74,34 @@ internal sealed class PackedLeaf(ArraySegment<byte> slot)
     /// <summary>Finds where a key is, or would be.</summary>
     public bool Search(ReadOnlySpan<byte> key, EntryExpander? expander, out Position position)
     {
-        // Most keys differ in their first bytes, which compare as one number.
-        BinaryPrimitives.TryReadUInt64BigEndian(key, out var start);
-        ReadOnlySpan<byte> entries = bytes.AsSpan(0, Length);
-        var offset = 0;
-        var largeBefore = 0;
-        var order = -1;
-        while (offset < entries.Length)
+        Span<Position> candidates = stackalloc Position[MaxCandidates];
+        position = default;
+        int count;
+        do
         {
-            var head = BinaryPrimitives.ReadUInt32LittleEndian(entries[offset..]);
-            var other = entries.Slice(offset + HeadBytes, (int)(head >> ValueBits));
-            var isLower = BinaryPrimitives.TryReadUInt64BigEndian(other, out var otherStart) && otherStart < start;
-            order = isLower ? -1 : Compare(other, key, expander);
-            if (order >= 0)
-                break;
-            var valueBytes = (int)(head & Large);
-            offset += SizeOf(other.Length, valueBytes);
-            largeBefore += valueBytes == Large ? 1 : 0;
-        }
+            count = FindCandidates(key, candidates, ref position);
+            var low = 0;
+            for (var high = count; low < high;)
+            {
+                var middle = (low + high) >>> 1;
+                var order = Compare(KeyAt(candidates[middle]), key, expander);
+                if (order < 0)
+                {
+                    low = middle + 1;
+                    continue;
+                }
 
-        position = new(offset, largeBefore);
-        return order == 0;
+                position = candidates[middle];
+                if (order == 0)
+                    return true;
+                high = middle;
+            }
+
+            if (low < count)
+                return false;
+        }
+        while (count == MaxCandidates);
+        return false;
     }
 
     /// <summary>Replaces a small value with one of the same size, which moves no other entry.</summary>
@@ -219,6 +227,34 @@ internal sealed class PackedLeaf(ArraySegment<byte> slot)
         MemoryMarshal.TryGetArray(value, out var part) && part.Count == part.Array!.Length
             ? part.Array
             : value.ToArray();
+
+    /// <summary>Lists the next entries whose first bytes do not show how they compare with a key. Most differ in those,
+    /// which compare as one number. Any other may have to be expanded, so few of them are compared.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="candidates">Gets the entries.</param>
+    /// <param name="next">Where to begin, and then the entry that follows them.</param>
+    private int FindCandidates(ReadOnlySpan<byte> key, Span<Position> candidates, ref Position next)
+    {
+        var hasStart = BinaryPrimitives.TryReadUInt64BigEndian(key, out var start);
+        ReadOnlySpan<byte> entries = bytes.AsSpan(0, Length);
+        var (offset, largeBefore) = next;
+        var count = 0;
+        while (offset < entries.Length && count < candidates.Length)
+        {
+            var head = BinaryPrimitives.ReadUInt32LittleEndian(entries[offset..]);
+            var other = entries.Slice(offset + HeadBytes, (int)(head >> ValueBits));
+            if (!BinaryPrimitives.TryReadUInt64BigEndian(other, out var otherStart) || !hasStart || otherStart == start)
+                candidates[count++] = new(offset, largeBefore);
+            else if (otherStart > start)
+                break;
+            var valueBytes = (int)(head & Large);
+            offset += SizeOf(other.Length, valueBytes);
+            largeBefore += valueBytes == Large ? 1 : 0;
+        }
+
+        next = new(offset, largeBefore);
+        return count;
+    }
 
     private uint HeadAt(Position position) => BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(position.Offset));
 

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Text;
@@ -96,7 +97,7 @@ internal sealed class KeyReceipt(EntityTurn turn, Once once) : IDisposable
     {
         var former = transaction.Find(compact);
         var packed = IsCompact && !IsUnloaded && !transaction.Contains(full)
-            ? ReceiptSeal.Pack(receipt, compact.Name, KeepSecret(transaction, expiresMs))
+            ? ReceiptSeal.Pack(receipt, compact.Name, KeepSecret(transaction, expiresMs).Span)
             : null;
         if (former is not null)
             Space.CountReceipt(former.ExpiresMs, -SpaceUse.RoomOf(compact, former));
@@ -121,8 +122,16 @@ internal sealed class KeyReceipt(EntityTurn turn, Once once) : IDisposable
         }
     }
 
-    private static string ShortName(string name) =>
-        Base64Url.EncodeToString(ValueNames.Digest(Encoding.UTF8.GetBytes(name))[..NameBytes]);
+    /// <summary>Divvy's callers send a digest already.</summary>
+    private static string ShortName(string name)
+    {
+        Span<byte> digest = stackalloc byte[ValueNames.DigestBytes];
+        var isDigest = name.Length == 2 * digest.Length
+            && Convert.FromHexString(name, digest, out _, out _) == OperationStatus.Done;
+        if (!isDigest)
+            ValueNames.Digest(Encoding.UTF8.GetBytes(name)).CopyTo(digest);
+        return Base64Url.EncodeToString(digest[..NameBytes]);
+    }
 
     private static bool Exists(OpenShard shard, StateKey key)
     {
@@ -146,21 +155,21 @@ internal sealed class KeyReceipt(EntityTurn turn, Once once) : IDisposable
             throw new ShardStoreException(ShardStoreFailure.Unavailable, "The receipt of the key is not loaded.");
         if (stored is null)
             return null;
-        var current = storedSecret is null ? null : ReceiptSeal.ReadSecret(storedSecret.Memory.Span);
-        return ReceiptSeal.Unpack(stored.Memory.Span, compact.Name, current);
+        return ReceiptSeal.Unpack(stored.Memory.Span, compact.Name, ReceiptSeal.ReadSecret(storedSecret).Span);
     }
 
     /// <summary>Returns the entity's secret, which then outlasts a receipt.</summary>
-    private ByteString KeepSecret(ShardTransaction transaction, long untilMs)
+    private ReadOnlyMemory<byte> KeepSecret(ShardTransaction transaction, long untilMs)
     {
         var stored = transaction.Find(secret);
-        var current = stored is null ? null : ReceiptSeal.ReadSecret(stored.Memory.Span);
-        if (current is not null && stored!.ExpiresMs >= untilMs)
+        var current = ReceiptSeal.ReadSecret(stored);
+        if (current.IsEmpty)
+            current = RandomNumberGenerator.GetBytes(ReceiptSeal.SecretBytes);
+        else if (stored!.ExpiresMs >= untilMs)
             return current;
-        current ??= UnsafeByteOperations.UnsafeWrap(RandomNumberGenerator.GetBytes(ReceiptSeal.SecretBytes));
         var life = TimeSpan.FromMilliseconds(Math.Max(1, untilMs - turn.Context.NowMs));
         var expiresMs = Math.Max(stored?.ExpiresMs ?? 0, turn.Context.ExpiryAfter(life, turn.Key));
-        var renewed = new StoredValue(ReceiptSeal.StoreSecret(current), expiresMs);
+        var renewed = new StoredValue(ReceiptSeal.StoreSecret(current.Span), expiresMs);
         transaction.Store(secret, renewed);
         if (stored is not null)
             Space.CountReceipt(stored.ExpiresMs, -SpaceUse.RoomOf(secret, stored));

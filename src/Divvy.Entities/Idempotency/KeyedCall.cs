@@ -17,6 +17,12 @@ internal sealed class KeyedCall : IDisposable
     /// <summary>The hash that the call had when its seed was stored, perhaps in the types of another version.</summary>
     private ByteString? firstHash;
 
+    private long? chosenSeed;
+    private bool lacksSeed;
+
+    /// <summary>The failure of a store that is too full for the seed.</summary>
+    private ShardStoreException? noRoom;
+
     public KeyedCall(EntityTurn turn, EntityRequest request, Once once)
     {
         this.turn = turn;
@@ -30,10 +36,12 @@ internal sealed class KeyedCall : IDisposable
     public Once Once { get; }
 
     /// <inheritdoc cref="ITurnSource.Seed"/>
-    public long Seed { get; private set; }
+    public long Seed => chosenSeed ??= seed.Derive();
 
     /// <inheritdoc cref="ITurnSource.SeedFailure"/>
-    public ShardStoreException? SeedFailure { get; private set; }
+    public ShardStoreException? SeedFailure => lacksSeed
+        ? noRoom ?? new(ShardStoreFailure.Unavailable, "The idempotency key has no stored seed yet.")
+        : null;
 
     /// <inheritdoc cref="ITurnSource.Content"/>
     public ByteString Content => firstHash ?? received.Hash;
@@ -53,7 +61,7 @@ internal sealed class KeyedCall : IDisposable
     {
         await receipt.LoadAsync(mayCreate: true).ConfigureAwait(false);
         if (NeedsStoredSeed)
-            SeedFailure = await seed.StoreAsync().ConfigureAwait(false);
+            noRoom = await seed.StoreAsync().ConfigureAwait(false);
     }
 
     /// <summary>Loads the receipt for <see cref="HasReceipt"/>.</summary>
@@ -68,10 +76,8 @@ internal sealed class KeyedCall : IDisposable
     public EntityReply? Begin(scoped in ShardView view, long? formerSeed)
     {
         var first = receipt.Find(view);
-        Seed = formerSeed ?? first?.Seed ?? seed.Derive();
-        SeedFailure = first is null && !turn.IsResumed
-            ? SeedFailure ?? new(ShardStoreFailure.Unavailable, "The idempotency key has no stored seed yet.")
-            : null;
+        chosenSeed = formerSeed ?? first?.Seed;
+        lacksSeed = first is null && !turn.IsResumed;
         if (first?.Reply is { } reply)
             return received.Matches(first, turn) ? Recall(reply) : Reused();
         if (first is not null && received.Matches(first, turn))

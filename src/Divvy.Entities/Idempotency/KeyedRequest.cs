@@ -11,8 +11,7 @@ internal sealed class KeyedRequest(Func<RequestName> name)
     private static readonly AsyncLocal<KeyedRequest?> ambient = new();
     private static readonly AsyncLocal<RequestAttempt?> handler = new();
 
-    private readonly Lock gate = new();
-    private readonly Dictionary<string, int> filterCalls = [];
+    private Dictionary<string, int>? filterCalls;
     private volatile bool hasEnded;
 
     /// <summary>The attempt whose handler has started the current code; null also if its request has ended.</summary>
@@ -67,10 +66,11 @@ internal sealed class KeyedRequest(Func<RequestName> name)
 
     private string NameFilterCall(OutgoingCall call)
     {
-        lock (gate)
+        var counts = LazyInitializer.EnsureInitialized(ref filterCalls);
+        lock (counts)
         {
-            var number = filterCalls.GetValueOrDefault(call.Target);
-            filterCalls[call.Target] = number + 1;
+            var number = counts.GetValueOrDefault(call.Target);
+            counts[call.Target] = number + 1;
             return ValueNames.Digest($"filter/{number}/{name().Record}");
         }
     }

@@ -29,8 +29,9 @@ internal sealed class KeyedSingleCall(
         request = new(() => Search(settings.Scope).FilterName);
         request.Enter();
         context.Features.Set<IKeyedExchange>(this);
-        var running = InvokeAsync(endpoint);
+        var running = Start(endpoint);
         await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await (Attempt?.SendRemainingAsync() ?? Task.CompletedTask).ConfigureAwait(false);
         request.End();
         context.Features.Set<IKeyedExchange>(null);
         using (recorded)
@@ -106,15 +107,15 @@ internal sealed class KeyedSingleCall(
         _ => "failed",
     };
 
-    private async Task InvokeAsync(RequestDelegate endpoint)
+    private Task Start(RequestDelegate endpoint)
     {
         try
         {
-            await settings.InvokeAsync(this, endpoint, context).ConfigureAwait(false);
+            return settings.InvokeAsync(this, endpoint, context);
         }
-        finally
+        catch (Exception failure)
         {
-            await (Attempt?.SendRemainingAsync() ?? Task.CompletedTask).ConfigureAwait(false);
+            return Task.FromException(failure);
         }
     }
 

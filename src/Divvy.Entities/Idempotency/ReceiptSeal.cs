@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using System.Text;
+using Divvy.Client.Storage;
 using Divvy.Entities.Protocol;
 using Google.Protobuf;
 
@@ -18,10 +18,15 @@ internal static class ReceiptSeal
     /// <summary>So many zeros are encrypted first. They show whether a secret is the right one.</summary>
     private const int CheckBytes = 4;
 
+    /// <summary>A stored secret whose bytes are all 255, which no other byte of it is.</summary>
+    private static readonly byte[] secretForm = StoreSecret([.. Enumerable.Repeat(byte.MaxValue, SecretBytes)]);
+
+    private static ReadOnlySpan<byte> SecretHead => secretForm.AsSpan(0, secretForm.IndexOf(byte.MaxValue));
+
     /// <param name="receipt">A receipt of a call with a key.</param>
     /// <param name="name">The name of its value.</param>
     /// <param name="secret">Its entity's secret.</param>
-    public static byte[] Pack(Receipt receipt, string name, ByteString secret)
+    public static byte[] Pack(Receipt receipt, string name, ReadOnlySpan<byte> secret)
     {
         var erased = receipt.Reply?.WithoutData();
         var hidden = new Receipt
@@ -30,8 +35,9 @@ internal static class ReceiptSeal
             RequestSketch = receipt.RequestSketch,
             SortedSketch = receipt.SortedSketch,
         };
-        var plain = new byte[CheckBytes + hidden.CalculateSize()];
-        hidden.WriteTo(plain.AsSpan(CheckBytes));
+        var bytes = new byte[CheckBytes + hidden.CalculateSize()];
+        hidden.WriteTo(bytes.AsSpan(CheckBytes));
+        Transform(bytes, name, secret);
         // Until the call has succeeded, its identifiers are derived from the whole hash.
         var hash = receipt.RequestHash.Memory[..(receipt.Reply is null ? ^0 : HashBytes)];
         var open = new Receipt
@@ -42,18 +48,22 @@ internal static class ReceiptSeal
             OwnsJournal = receipt.OwnsJournal,
             Context = receipt.Context,
             Path = receipt.Path,
-            Sealed = UnsafeByteOperations.UnsafeWrap(Transform(plain, name, secret)),
+            Sealed = UnsafeByteOperations.UnsafeWrap(bytes),
         };
-        return open.ToByteArray();
+        var packed = new byte[open.CalculateSize()];
+        open.WriteTo(packed.AsSpan());
+        return packed;
     }
 
     /// <param name="stored">The compact form.</param>
     /// <param name="name">The name of its value.</param>
-    /// <param name="secret">The entity's current secret; null: it has none.</param>
-    public static Receipt Unpack(ReadOnlySpan<byte> stored, string name, ByteString? secret)
+    /// <param name="secret">The entity's current secret; empty: it has none.</param>
+    public static Receipt Unpack(ReadOnlySpan<byte> stored, string name, ReadOnlySpan<byte> secret)
     {
         var receipt = Receipt.Parser.ParseFrom(stored);
-        var plain = secret is null ? [] : Transform(receipt.Sealed.Span, name, secret);
+        var plain = secret.IsEmpty ? [] : receipt.Sealed.ToByteArray();
+        if (plain.Length > 0)
+            Transform(plain, name, secret);
         receipt.Sealed = ByteString.Empty;
         receipt.Once = new();
         if (plain.Length < CheckBytes || plain.AsSpan(0, CheckBytes).ContainsAnyExcept((byte)0))
@@ -66,21 +76,22 @@ internal static class ReceiptSeal
     }
 
     /// <summary>The secret has the form of a receipt's result, so every version removes it with its entity.</summary>
-    public static byte[] StoreSecret(ByteString secret) =>
-        new Receipt { Once = new(), Reply = new() { Result = secret } }.ToByteArray();
+    public static byte[] StoreSecret(ReadOnlySpan<byte> secret) =>
+        new Receipt { Once = new(), Reply = new() { Result = ByteString.CopyFrom(secret) } }.ToByteArray();
 
-    /// <summary>Null: the entity was deleted.</summary>
-    public static ByteString? ReadSecret(ReadOnlySpan<byte> stored) =>
-        Receipt.Parser.ParseFrom(stored).Reply is { Result.Length: SecretBytes } reply ? reply.Result : null;
+    /// <summary>Empty: there is none, or the entity was deleted.</summary>
+    public static ReadOnlyMemory<byte> ReadSecret(StoredValue? stored) =>
+        stored?.Memory is { } bytes && bytes.Length == secretForm.Length && bytes.Span.StartsWith(SecretHead)
+            ? bytes.Slice(SecretHead.Length, SecretBytes)
+            : default;
 
     /// <summary>Encrypts or decrypts with HMAC in counter mode, which adds no bytes.</summary>
-    private static byte[] Transform(ReadOnlySpan<byte> bytes, string name, ByteString secret)
+    private static void Transform(Span<byte> bytes, string name, ReadOnlySpan<byte> secret)
     {
-        var result = new byte[bytes.Length];
-        var label = Encoding.UTF8.GetBytes(name);
-        SP800108HmacCounterKdf.DeriveBytes(secret.Span, HashAlgorithmName.SHA256, label, [], result);
-        for (var index = 0; index < result.Length; index++)
-            result[index] ^= bytes[index];
-        return result;
+        const int MaxStackBytes = 256;
+        var pad = bytes.Length <= MaxStackBytes ? stackalloc byte[bytes.Length] : new byte[bytes.Length];
+        SP800108HmacCounterKdf.DeriveBytes(secret, HashAlgorithmName.SHA256, name, [], pad);
+        for (var index = 0; index < bytes.Length; index++)
+            bytes[index] ^= pad[index];
     }
 }

@@ -7,6 +7,7 @@ using Divvy.StorageFormats;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authentication.Cookies;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features.Authentication;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Microsoft.Net.Http.Headers;
@@ -62,8 +63,9 @@ internal sealed class RequestCaller
     public static string IdentityOf(HttpContext context, bool hasPlainNames = true)
     {
         SortedSet<string>? facts = null;
-        var subject = FindSubject(context.User);
-        foreach (var claim in context.User.Claims)
+        var user = UserOf(context);
+        var subject = user is null ? null : FindSubject(user);
+        foreach (var claim in user?.Claims ?? [])
         {
             if (!IsIdentity(claim, subject))
                 continue;
@@ -97,10 +99,10 @@ internal sealed class RequestCaller
     /// <param name="isDeclared">Whether the endpoint has said which headers name its caller.</param>
     public static ulong DigestCredentials(HttpContext context, bool isDeclared)
     {
-        var user = context.User;
-        if (HasPerson(user))
+        var user = UserOf(context);
+        if (user is not null && HasPerson(user))
             return 0;
-        if (DigestUser(user) is not Anonymous and var claims)
+        if (user is not null && DigestUser(user) is not Anonymous and var claims)
             return claims;
         // A filter or a gateway can check it without signing anybody in.
         var token = context.Request.Headers.Authorization;
@@ -116,13 +118,15 @@ internal sealed class RequestCaller
         return (uint)KeyHash.Of($"{domain}{request.PathBase.Value?.ToUpperInvariant()}") | 1;
     }
 
+    /// <summary>Null: nothing has set one. The context's property would create an empty user.</summary>
+    private static ClaimsPrincipal? UserOf(HttpContext context) =>
+        context.Features.Get<IHttpAuthenticationFeature>()?.User;
+
     private static bool HasPerson(ClaimsPrincipal user) =>
         FindSubject(user) is { } subject && !CallerNames.ClientClaims.Contains(subject.Type);
 
     private static ulong Digest(ClaimsPrincipal user, Func<Claim, bool> counts)
     {
-        if (!user.Claims.Any())
-            return Anonymous;
         var subject = FindSubject(user);
         var values = user.Claims.Where(counts).Select(claim => claim.Value).Distinct().ToList();
         if (subject is null && values.Count == 0)

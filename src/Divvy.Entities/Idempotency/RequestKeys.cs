@@ -26,12 +26,11 @@ internal static class RequestKeys
         var caller = isOwn
             ? $"declared {RequestCaller.DigestSubject(context.User):x} {declared}"
             : RequestCaller.IdentityOf(context);
-        var request = context.Request;
         return new()
         {
             Name = ValueNames.Digest($"request/{caller.Length}/{caller}/{Of(context)}"),
             IsOfRequest = true,
-            Path = (uint)KeyHash.Of($"{request.Method} {request.Path.Value?.ToUpperInvariant()}"),
+            Path = (uint)(KeyHash.Of(context.Request.Method) ^ KeyHash.Of(context.Request.Path.Value ?? "")),
             Credentials = RequestCaller.DigestCredentials(context, isDeclared: isOwn),
         };
     }

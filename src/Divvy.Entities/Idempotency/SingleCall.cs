@@ -83,33 +83,25 @@ internal sealed class SingleCall(HttpContext context, EntityRoute route, KeyedSi
             throw Reject($"it calls {call}. That call was not made.{Advice}");
         if (call.Call.Once is not null)
             throw Reject($"{call} has a key of its own, which would replace the request's. It was not made.{Advice}");
-        var replying = keyed is null || call.IsReadOnly
-            ? call.SendAloneAsync(cancellation)
-            : SendWithKeyAsync(keyed, call, cancellation);
-        var reply = await replying.ConfigureAwait(false);
-        mayHaveChanged = !call.IsReadOnly && reply.IsDone;
-        return reply;
+        var ended = keyed is null || call.IsReadOnly ? null : new TaskCompletionSource();
+        if (ended is not null && Interlocked.CompareExchange(ref sending, ended.Task, null) is not null)
+            throw call.RejectAfterRun("the request");
+        try
+        {
+            var replying = ended is null ? call.SendAloneAsync(cancellation) : keyed!.SendAsync(call, cancellation);
+            var reply = await replying.ConfigureAwait(false);
+            mayHaveChanged = !call.IsReadOnly && reply.IsDone;
+            return reply;
+        }
+        finally
+        {
+            ended?.SetResult();
+        }
     }
 
     /// <summary>Returns the exception to throw.</summary>
     public InvalidOperationException RejectIdentifier(string member) =>
         Reject($"it uses {member}, which would differ in a repeat.{Advice}");
-
-    private async ValueTask<EntityReply> SendWithKeyAsync(
-        KeyedSingleCall request, OutgoingCall call, CancellationToken cancellation)
-    {
-        var ended = new TaskCompletionSource();
-        if (Interlocked.CompareExchange(ref sending, ended.Task, null) is not null)
-            throw call.RejectAfterRun("the request");
-        try
-        {
-            return await request.SendAsync(call, cancellation).ConfigureAwait(false);
-        }
-        finally
-        {
-            ended.SetResult();
-        }
-    }
 
     private void RejectWrite(RequestKey request)
     {

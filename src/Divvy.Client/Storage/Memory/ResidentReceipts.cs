@@ -17,6 +17,9 @@ internal sealed class ResidentReceipts
     private PackedValues?[]? packed;
     private ShardTable? table;
 
+    /// <summary>What was last read from the table, because a call looks for its receipt several times.</summary>
+    private (StateKey Key, StoredValue? Value)[]? recent;
+
     public IEnumerable<(StateKey Key, StoredValue Value)> Objects =>
         objects.Where(one => one.Value is not null).Select(one => (one.Key, one.Value!));
 
@@ -35,7 +38,12 @@ internal sealed class ResidentReceipts
     {
         if (objects.TryGetValue(key, out var value))
             return value;
-        return table is null ? packed?[PartOf(key)]?.Find(TextOf(key)).Only.Value : table.Read(key);
+        if (table is null)
+            return packed?[PartOf(key)]?.Find(TextOf(key)).Only.Value;
+        ref var copy = ref CopyOf(key);
+        if (copy.Key != key)
+            copy = (key, table.Read(key));
+        return copy.Value;
     }
 
     /// <summary>Replaces or deletes a receipt, and returns the former one.</summary>
@@ -46,6 +54,7 @@ internal sealed class ResidentReceipts
         {
             held.Add(key);
             objects[key] = value;
+            CopyOf(key) = default;
             return former;
         }
 
@@ -61,8 +70,10 @@ internal sealed class ResidentReceipts
 
     public void Hold(StateKey key)
     {
-        if (table is not null && held.Add(key))
-            objects[key] = Find(key);
+        if (table is null || !held.Add(key))
+            return;
+        objects[key] = Find(key);
+        CopyOf(key) = default;
     }
 
     public void Release()
@@ -83,6 +94,7 @@ internal sealed class ResidentReceipts
             objects[key] = Find(key);
         table = source;
         packed = null;
+        recent = null;
         held.UnionWith(objects.Keys);
         Release();
         held.TrimExcess();
@@ -94,6 +106,7 @@ internal sealed class ResidentReceipts
         var stored = table!.Scan(hasName: Bookkeeping.IsKeyReceipt);
         var known = objects.ToList();
         table = null;
+        recent = null;
         held.Clear();
         objects.Clear();
         foreach (var (key, value) in stored)
@@ -112,5 +125,11 @@ internal sealed class ResidentReceipts
     {
         var slash = text.IndexOf('/', StringComparison.Ordinal);
         return new(text[(slash + 1)..], string.Concat(Bookkeeping.KeyReceiptPrefix, text.AsSpan(0, slash)));
+    }
+
+    private ref (StateKey Key, StoredValue? Value) CopyOf(StateKey key)
+    {
+        recent ??= new (StateKey, StoredValue?)[Parts];
+        return ref recent[PartOf(key)];
     }
 }

@@ -12,6 +12,7 @@ keyed     the same load on an entity, with a new Idempotency-Key in each request
 cold      the first 10 s of "http" on PostgreSQL
 records   memory of a node with the default limits for RECORDS (3,600,000) keyed requests, and the time of its restart.
           With ROUTE=at, they keep their keys at ENTITIES (1,000) entities.
+expiry    one node with keys at ENTITIES entities: its rate while they accumulate for two minutes, and while they also expire
 waits     WAITERS (10,000) requests wait for an outcome beside other calls, through a rolling deployment and a kill
 transfers an entity changes its state and sends a message to another
 size      the application's assemblies
@@ -22,7 +23,7 @@ demand    an idle node of three that loads KEYS values on demand, and how soon i
 
 Needs wrk and PostgreSQL's server programs, and perf to count system calls and commits.
 """
-import contextlib, functools, os, sys, time
+import contextlib, functools, os, statistics, sys, time
 from applications import PARTS
 from counters import Counters
 from harness.builds import APPS, RELEASE, name_versions
@@ -33,6 +34,7 @@ from waits import waits
 
 KEYS = int(os.environ.get("KEYS", 1_000_000))
 RECORDS = int(os.environ.get("RECORDS", 3_600_000))
+ENTITY = f"math.random({os.environ.get('ENTITIES', 1000)})"
 ROUTES = {"score": "", "keyed": " with a key", "at": " with a key at the entity"}
 SHORT_RETENTION = "--Divvy:Entities:IdempotencyRetention=00:00:30"
 
@@ -104,11 +106,10 @@ def records(system):
     """One node holds all records, as each member of the embedded store does. The load fails if new keys are rejected."""
     with Counters(system, 1) as cluster:
         cluster.start_all()
-        key = f"math.random({os.environ.get('ENTITIES', 1000)})"
         began, made, sizes = now(), 0, []
         for wanted in RECORDS // 10, RECORDS:
             while made < wanted:
-                made += 10 * cluster.load(10, key, connections=512, route=os.environ.get("ROUTE", "keyed"))
+                made += 10 * cluster.load(10, ENTITY, connections=512, route=os.environ.get("ROUTE", "keyed"))
             # Meanwhile, the node releases the end of its log, and forgets which keys it has written lately.
             time.sleep(65)
             sizes.append((made, cluster.post(0, "/heap")))
@@ -118,6 +119,15 @@ def records(system):
                  "MB at most": cluster.peak_megabytes(), "MB counted by the store": cluster.post(0, "/size") / 1e6}
         cluster.nodes[0].stop()
         return found | {"after kill -9, s": cluster.time_start(0)}
+
+
+def expiry(system):
+    with Counters(system, 1, ["--Divvy:Entities:IdempotencyRetention=00:02:00"]) as cluster:
+        cluster.start_all()
+        # A receipt lasts an eighth longer than the retention.
+        rates = [cluster.load(15, ENTITY, connections=512, route="at") for _ in range(13)]
+        return {"receipts": 15 * sum(rates[:9]), "before any expires, /s": statistics.median(rates[6:9]),
+                "while they expire, /s": statistics.median(rates[10:])}
 
 
 def transfers(system):
@@ -220,7 +230,7 @@ ROWS = {"start": (start, "divvy divvy@ empty"), "http": (requests, "entities ent
         "cold": (cold, "postgres postgres@"), "records": (records, "entities postgres"),
         "waits": (functools.partial(waits, warm_up=warm_up), "entities"), "transfers": (transfers, "entities entities@"),
         "rest": (rest, "divvy divvy@ orleans"), "keys": (keys, "divvy divvy@"), "timers": (timers, "entities"),
-        "demand": (demand, "entities entities@"), "size": (size, "divvy divvy@")}
+        "demand": (demand, "entities entities@"), "expiry": (expiry, "entities"), "size": (size, "divvy divvy@")}
 
 
 def report_row(row, runs=5, *systems):

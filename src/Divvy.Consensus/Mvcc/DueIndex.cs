@@ -6,7 +6,8 @@ namespace Divvy.Consensus.Mvcc;
 
 /// <summary>Finds the values of a <see cref="ValueTable"/> that have a time, by that time.</summary>
 /// <remarks><para>An entry has no key, which would multiply its size. It counts the values with one time in one
-/// <em>cell</em>, which is the first three bytes of a hash, and a search looks them up in the table.</para>
+/// <em>cell</em>, which is the first three bytes of a hash, and a search looks them up in the table. But
+/// a key can have a million values, so one that is added to a crowded hash gets an entry with its key.</para>
 /// <para>An entry is the first byte of its cell, the time, and the rest of the cell. So the hashes form 256 buckets,
 /// and a shard reads only its own, whatever backlog other shards have. A split or merge changes nothing here.</para>
 /// </remarks>
@@ -24,8 +25,12 @@ internal sealed class DueIndex(PackedMap contents)
 
     private const int ShortEntryBytes = 1 + sizeof(ulong);
     private const int EntryBytes = ShortEntryBytes + sizeof(ulong);
+    private const int CellBytes = 3;
 
     private readonly PackedMap entries = new();
+
+    /// <summary>The entries of single values. Each is followed by the rest of its key.</summary>
+    private readonly PackedMap named = new(new EntryCompressor());
 
     /// <summary>The time with which a content of the form <c>milliseconds:bytes</c> begins. 0: it has none.</summary>
     public static long TimeOf(ReadOnlySpan<byte> content)
@@ -37,18 +42,40 @@ internal sealed class DueIndex(PackedMap contents)
             : 0;
     }
 
-    /// <summary>Notes that the time of a key has changed. 0 stands for none.</summary>
-    public void Move(ReadOnlySpan<byte> key, long formerMs, long newMs)
+    /// <summary>Notes that the time of a key has changed.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="place">Its place in the table.</param>
+    /// <param name="formerMs">Its former time; 0: it had none.</param>
+    /// <param name="newMs">Its new time; 0: it has none.</param>
+    public void Move(ReadOnlySpan<byte> key, PackedMap.Place place, long formerMs, long newMs)
     {
+        const int MaxStackBytes = 256;
         if (formerMs == newMs)
             return;
+        var length = EntryBytes + key.Length;
+        var buffer = length <= MaxStackBytes ? stackalloc byte[length] : new byte[length];
         if (formerMs != 0)
-            Count(TableKeys.HashOf(key), formerMs, -1);
-        if (newMs != 0)
+        {
+            var entry = named.IsEmpty ? default : named.Find(WriteNamed(buffer, key, formerMs));
+            if (entry.Exists)
+                named.Remove(entry);
+            else
+                Count(TableKeys.HashOf(key), formerMs, -1);
+        }
+
+        if (newMs == 0)
+            return;
+        if (contents.IsCrowded(place, key) && length <= PackedLeaf.MaxKeyBytes)
+            named.Set(WriteNamed(buffer, key, newMs), default);
+        else
             Count(TableKeys.HashOf(key), newMs, 1);
     }
 
-    public void Clear() => entries.Clear();
+    public void Clear()
+    {
+        entries.Clear();
+        named.Clear();
+    }
 
     /// <summary>Finds keys by their time, the earliest first.</summary>
     /// <param name="hashes">The first and the last hash to include.</param>
@@ -58,8 +85,8 @@ internal sealed class DueIndex(PackedMap contents)
     public List<(long Ms, byte[] Key)> Find(
         (ulong First, ulong Last) hashes, (long Ms, byte[]? Key) after, long untilMs, int count)
     {
-        var wanted = FindEntries(hashes, after, untilMs, count);
         List<(long Ms, byte[] Key)> found = [];
+        var wanted = FindEntries(hashes, after, untilMs, count, found);
         foreach (var cell in wanted.Select(entry => entry.Cell).Distinct())
         {
             var first = Math.Max(cell, hashes.First);
@@ -67,7 +94,7 @@ internal sealed class DueIndex(PackedMap contents)
             contents.Visit(BytesOf(first), last == ulong.MaxValue ? null : BytesOf(last + 1), (key, content) =>
             {
                 var ms = TimeOf(content.Span);
-                if (wanted.Contains((ms, cell)) && (ms > after.Ms || key.SequenceCompareTo(after.Key) > 0))
+                if (wanted.Contains((ms, cell)) && IsAfter(ms, key, after))
                     found.Add((ms, key.ToArray()));
                 return true;
             });
@@ -77,6 +104,9 @@ internal sealed class DueIndex(PackedMap contents)
             one.Ms != other.Ms ? one.Ms.CompareTo(other.Ms) : one.Key.AsSpan().SequenceCompareTo(other.Key));
         return found.Count > count ? found[..count] : found;
     }
+
+    private static bool IsAfter(long ms, ReadOnlySpan<byte> key, (long Ms, byte[]? Key) start) =>
+        ms > start.Ms || key.SequenceCompareTo(start.Key) > 0;
 
     private static byte[] BytesOf(ulong hash)
     {
@@ -96,15 +126,31 @@ internal sealed class DueIndex(PackedMap contents)
         return entry;
     }
 
-    /// <summary>A cell is named by its lowest hash.</summary>
-    private static (long Ms, ulong Cell) Read(ReadOnlySpan<byte> entry)
+    private static Span<byte> WriteNamed(Span<byte> buffer, ReadOnlySpan<byte> key, long ms)
     {
-        var ms = entry.Length == ShortEntryBytes
-            ? BinaryPrimitives.ReadUInt64BigEndian(entry[1..]) >> 16
-            : BinaryPrimitives.ReadUInt64BigEndian(entry[^(sizeof(ulong) + sizeof(ushort))..]);
-        ulong rest = BinaryPrimitives.ReadUInt16BigEndian(entry[^sizeof(ushort)..]);
-        return ((long)ms, ((ulong)entry[0] << BucketShift) | (rest << CellShift));
+        var head = Write(buffer, TableKeys.HashOf(key), (ulong)ms).Length;
+        key[CellBytes..].CopyTo(buffer[head..]);
+        return buffer[..(head + key.Length - CellBytes)];
     }
+
+    /// <summary>The part of an entry that precedes the rest of its key.</summary>
+    private static ReadOnlySpan<byte> HeadOf(ReadOnlySpan<byte> entry) =>
+        entry[..(BinaryPrimitives.ReadUInt64BigEndian(entry[1..]) >> 16 < LongTime ? ShortEntryBytes : EntryBytes)];
+
+    /// <summary>A cell is named by its lowest hash. Of its entries with one time, the counted one comes first.
+    /// </summary>
+    private static (long Ms, ulong Cell, bool IsNamed) Read(ReadOnlySpan<byte> entry)
+    {
+        var head = HeadOf(entry);
+        var ms = head.Length == ShortEntryBytes
+            ? BinaryPrimitives.ReadUInt64BigEndian(head[1..]) >> 16
+            : BinaryPrimitives.ReadUInt64BigEndian(head[^(sizeof(ulong) + sizeof(ushort))..]);
+        ulong rest = BinaryPrimitives.ReadUInt16BigEndian(head[^sizeof(ushort)..]);
+        return ((long)ms, ((ulong)head[0] << BucketShift) | (rest << CellShift), entry.Length > head.Length);
+    }
+
+    private static byte[] KeyOf(ReadOnlySpan<byte> entry) =>
+        [entry[0], .. entry[(HeadOf(entry).Length - sizeof(ushort))..]];
 
     /// <summary>An entry without a value counts one.</summary>
     private static int CountOf(ReadOnlyMemory<byte> stored) => stored.IsEmpty ? 1 : BitConverter.ToInt32(stored.Span);
@@ -122,34 +168,31 @@ internal sealed class DueIndex(PackedMap contents)
             entries.Set(place, entry, count == 1 ? default : BitConverter.GetBytes(count));
     }
 
-    /// <summary>The earliest entries from the start on, until they stand for enough values.</summary>
-    private SortedSet<(long Ms, ulong Cell)> FindEntries(
-        (ulong First, ulong Last) hashes, (long Ms, byte[]? Key) after, long untilMs, int count)
+    /// <summary>The earliest counted entries from the start on, until they and the named ones stand for enough values.
+    /// It adds the keys of the named ones to a list, unless a counted entry has their time and cell.</summary>
+    private HashSet<(long Ms, ulong Cell)> FindEntries(
+        (ulong First, ulong Last) hashes, (long Ms, byte[]? Key) after, long untilMs, int count,
+        List<(long Ms, byte[] Key)> keys)
     {
-        var firstMs = (ulong)after.Ms + (after.Key is null ? 1UL : 0);
-        var firstHash = after.Key is { Length: >= TableKeys.HashBytes } ? TableKeys.HashOf(after.Key) : 0;
-        var walks = new PriorityQueue<PackedWalk, (long Ms, ulong Cell)>();
-        for (var bucket = hashes.First >> BucketShift; bucket <= hashes.Last >> BucketShift; bucket++)
-        {
-            var lowest = bucket << BucketShift;
-            var first = bucket < firstHash >> BucketShift
-                ? Write(new byte[EntryBytes], lowest, firstMs + 1)
-                : Write(new byte[EntryBytes], Math.Max(lowest, firstHash), firstMs);
-            var end = Write(new byte[EntryBytes], lowest, (ulong)untilMs + 1);
-            var walk = entries.Walk(first.ToArray(), end.ToArray());
-            if (walk.MoveNext())
-                walks.Enqueue(walk, Read(walk.Key));
-        }
-
-        SortedSet<(long Ms, ulong Cell)> found = [];
+        var walks = BeginWalks(hashes, after, untilMs);
+        HashSet<(long Ms, ulong Cell)> found = [];
         while (count > 0 && walks.TryDequeue(out var earliest, out var entry))
         {
-            if (entry.Cell + InCell >= hashes.First && entry.Cell <= hashes.Last)
+            if (entry.IsNamed)
+            {
+                var key = KeyOf(earliest.Key);
+                var hash = TableKeys.HashOf(key);
+                var isWanted = hash >= hashes.First && hash <= hashes.Last && IsAfter(entry.Ms, key, after);
+                count -= isWanted ? 1 : 0;
+                if (isWanted && !found.Contains((entry.Ms, entry.Cell)))
+                    keys.Add((entry.Ms, key));
+            }
+            else if (entry.Cell + InCell >= hashes.First && entry.Cell <= hashes.Last)
             {
                 // The keys of the first entry can all be before the start, and those of a cut cell outside the range.
                 var isCut = entry.Cell < hashes.First || entry.Cell + InCell > hashes.Last;
                 count -= found.Count == 0 || isCut ? 0 : CountOf(earliest.Value);
-                found.Add(entry);
+                found.Add((entry.Ms, entry.Cell));
             }
 
             if (earliest.MoveNext())
@@ -159,5 +202,35 @@ internal sealed class DueIndex(PackedMap contents)
         foreach (var (unfinished, _) in walks.UnorderedItems)
             unfinished.Release();
         return found;
+    }
+
+    /// <summary>Begins to read each bucket of both maps.</summary>
+    private PriorityQueue<PackedWalk, (long Ms, ulong Cell, bool IsNamed)> BeginWalks(
+        (ulong First, ulong Last) hashes, (long Ms, byte[]? Key) after, long untilMs)
+    {
+        var firstMs = (ulong)after.Ms + (after.Key is null ? 1UL : 0);
+        var firstKey = after.Key is { Length: >= TableKeys.HashBytes } ? after.Key : null;
+        var firstHash = firstKey is null ? 0 : TableKeys.HashOf(firstKey);
+        var walks = new PriorityQueue<PackedWalk, (long Ms, ulong Cell, bool IsNamed)>();
+        Span<byte> buffer = stackalloc byte[EntryBytes];
+        for (var bucket = hashes.First >> BucketShift; bucket <= hashes.Last >> BucketShift; bucket++)
+        {
+            var lowest = bucket << BucketShift;
+            var first = bucket < firstHash >> BucketShift
+                ? Write(buffer, lowest, firstMs + 1).ToArray()
+                : Write(buffer, Math.Max(lowest, firstHash), firstMs).ToArray();
+            var end = Write(buffer, lowest, (ulong)untilMs + 1).ToArray();
+            Begin(entries, first, end);
+            var hasFirstKey = firstKey is not null && bucket == firstHash >> BucketShift;
+            Begin(named, hasFirstKey ? [.. first, .. firstKey.AsSpan(CellBytes)] : first, end);
+        }
+
+        return walks;
+
+        void Begin(PackedMap map, byte[] first, byte[] end)
+        {
+            if (!map.IsEmpty && map.Walk(first, end) is var walk && walk.MoveNext())
+                walks.Enqueue(walk, Read(walk.Key));
+        }
     }
 }

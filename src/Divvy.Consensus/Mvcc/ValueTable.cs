@@ -81,7 +81,7 @@ internal sealed class ValueTable(byte[] prefix)
             Tally(key, former, -1);
         Tally(key, content, 1);
         var timeMs = DueIndex.TimeOf(content.Span);
-        Due.Move(key, DueIndex.TimeOf(former.Span), timeMs);
+        Due.Move(key, place, DueIndex.TimeOf(former.Span), timeMs);
 
         // Most values with a time are receipts, records and timers, which are much alike and rarely read.
         contents.Set(place, key, content, mayCompress: timeMs != 0);
@@ -94,7 +94,7 @@ internal sealed class ValueTable(byte[] prefix)
             return;
         var former = contents.ValueAt(place);
         Tally(key, former, -1);
-        Due.Move(key, DueIndex.TimeOf(former.Span), 0);
+        Due.Move(key, place, DueIndex.TimeOf(former.Span), 0);
         contents.Remove(place);
     }
 

@@ -62,6 +62,15 @@ internal sealed class PackedMap(EntryCompressor? compressor = null)
     public ReadOnlyMemory<byte> ValueAt(Place place) =>
         place.Exists ? leaves[place.Leaf].ValueAt(place.Position, Expander) : default;
 
+    /// <summary>Whether the keys around a place that have the same first eight bytes fill more than a leaf.</summary>
+    public bool IsCrowded(Place place, ReadOnlySpan<byte> key)
+    {
+        const int Distance = 2;
+        var start = key[..EntryCompressor.PlainKeyBytes];
+        return (place.Leaf >= Distance && leaves[place.Leaf - Distance].KeyAt(default).StartsWith(start))
+            || (place.Leaf + Distance < leaves.Count && leaves[place.Leaf + Distance].KeyAt(default).StartsWith(start));
+    }
+
     /// <summary>Adds or replaces an entry. The map can keep the array of a large value.</summary>
     public void Set(ReadOnlySpan<byte> key, ReadOnlyMemory<byte> value) => Set(Find(key), key, value);
 

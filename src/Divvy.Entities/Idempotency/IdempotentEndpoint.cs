@@ -91,18 +91,27 @@ internal sealed class IdempotentEndpoint
             : new SingleCall(context, Route, keyed: null).RunAsync(() => RunWholeAsync(endpoint!, context)).AsTask();
     }
 
-    private async Task InvokeWithKeyAsync(HttpContext context)
+    private Task InvokeWithKeyAsync(HttpContext context)
+    {
+        var reading = RequestFingerprint.ReadBodyAsync(context);
+        return reading.IsCompletedSuccessfully ? RunAsync(context, reading.Result) : RunLaterAsync(context, reading);
+    }
+
+    private async Task RunLaterAsync(HttpContext context, ValueTask<ReadOnlyMemory<byte>> reading) =>
+        await RunAsync(context, await reading.ConfigureAwait(false)).ConfigureAwait(false);
+
+    private Task RunAsync(HttpContext context, ReadOnlyMemory<byte> body)
     {
         homes ??= context.RequestServices.GetRequiredService<RecordHomes>();
-        var body = await RequestFingerprint.ReadBodyAsync(context).ConfigureAwait(false);
-        if (Route is not null)
-        {
-            await new KeyedSingleCall(context, this, homes, body).RunAsync(endpoint!).ConfigureAwait(false);
-            return;
-        }
+        return Route is null
+            ? RunWithRecordAsync(new(context, this, homes, RequestFingerprint.Of(context.Request, body)))
+            : new KeyedSingleCall(context, this, homes, body).RunAsync(endpoint!);
+    }
 
-        using var exchange = new IdempotentExchange(context, this, homes, RequestFingerprint.Of(context.Request, body));
-        await exchange.RunAsync(endpoint!).ConfigureAwait(false);
+    private async Task RunWithRecordAsync(IdempotentExchange exchange)
+    {
+        using (exchange)
+            await exchange.RunAsync(endpoint!).ConfigureAwait(false);
     }
 
     private EndpointFilterDelegate CreateFilter(EndpointFilterFactoryContext factory, EndpointFilterDelegate handler)

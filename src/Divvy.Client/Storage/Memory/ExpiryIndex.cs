@@ -43,8 +43,9 @@ internal sealed class ExpiryIndex
     }
 
     /// <summary>The values that have expired by a time.</summary>
-    public IEnumerable<(long AtMs, StateKey Key)> Expired(long nowMs) => own.TakeWhile(one => one.AtMs <= nowMs)
-        .Concat(resident.Table?.Expiring(0, nowMs) ?? resident.ExpiredRecords(nowMs));
+    public IEnumerable<(long AtMs, StateKey Key)> Expired(long nowMs, int pageSize = ShardTable.PageSize) =>
+        own.TakeWhile(one => one.AtMs <= nowMs)
+            .Concat(resident.Table?.Expiring(0, nowMs, pageSize) ?? resident.ExpiredRecords(nowMs));
 
     /// <summary>The values that are due in a period, in order, if there is no table.</summary>
     public IEnumerable<(long AtMs, StateKey Key)> Between((long AtMs, StateKey Key) after, long untilMs) =>

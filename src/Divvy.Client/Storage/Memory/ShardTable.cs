@@ -12,7 +12,7 @@ namespace Divvy.Client.Storage;
 internal sealed class ShardTable(ILocalTable table, ShardClaim claim)
 {
     /// <summary>How many values are read while the store's lock is held.</summary>
-    private const int PageSize = 500;
+    public const int PageSize = 500;
 
     public ILocalTable Source => table;
 
@@ -89,19 +89,19 @@ internal sealed class ShardTable(ILocalTable table, ShardClaim claim)
     }
 
     /// <summary>Finds the values that expire in a period, which excludes its start. The earliest come first.</summary>
-    public IEnumerable<(long AtMs, StateKey Key)> Expiring(long afterMs, long untilMs)
+    public IEnumerable<(long AtMs, StateKey Key)> Expiring(long afterMs, long untilMs, int pageSize = PageSize)
     {
         (long Ms, byte[]? Key) after = (afterMs, null);
         while (true)
         {
-            var page = table.FindDue((claim.Range.Start, claim.Range.Last), after, untilMs, PageSize);
+            var page = table.FindDue((claim.Range.Start, claim.Range.Last), after, untilMs, pageSize);
             foreach (var (atMs, found) in page)
             {
                 if (KeyOf(found) is { } key)
                     yield return (atMs, key);
             }
 
-            if (page.Count < PageSize)
+            if (page.Count < pageSize)
                 yield break;
             after = page[^1];
         }

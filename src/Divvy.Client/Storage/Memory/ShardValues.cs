@@ -219,7 +219,7 @@ internal sealed class ShardValues(string shard, long maxBytes, ResidentValues re
     /// the deletion of the application's values.</summary>
     public (bool HasAny, bool CanWait) FindExpired(long nowMs)
     {
-        var expired = expiries.Expired(nowMs).Take(MaxWaitingDeletions).ToList();
+        var expired = expiries.Expired(nowMs, MaxWaitingDeletions).Take(MaxWaitingDeletions).ToList();
         var canWait = expired.Count < MaxWaitingDeletions
             && expired.TrueForAll(one => one.AtMs > nowMs - CleanupWaitMs && Bookkeeping.Includes(one.Key.Name));
         return (expired.Count > 0, canWait);

@@ -14,8 +14,12 @@ public static class SingleCallRequests
 
     public static bool Includes(Instruction step) => step is { Op: Op.Keyed, Number: >= FirstKey };
 
-    public static bool IsAtEntity(Instruction step, int attempt) => forms[(step.Number - FirstKey) % forms.Length][attempt] == 'a';
+    public static bool IsAtEntity(Instruction step, int attempt) => FormsOf(step)[attempt] == 'a';
+
+    public static bool HasBothForms(Instruction step) => Includes(step) && FormsOf(step).Contains('r', StringComparison.Ordinal);
 
     /// <summary>Whether its attempts are sent at nearly the same time, as a hedging client does.</summary>
     public static bool IsHedged(Instruction step) => Includes(step) && (step.Number - FirstKey) / forms.Length % 2 == 1;
+
+    private static string FormsOf(Instruction step) => forms[(step.Number - FirstKey) % forms.Length];
 }

@@ -527,6 +527,12 @@ internal static partial class Allowances
         static long PeriodOf(DateTimeOffset time) => (long)((time - DateTimeOffset.UnixEpoch) / keyPeriod);
     }
 
+    /// <summary>E28 and E37: the two forms of an endpoint derive different causes from a key that both have lost.</summary>
+    public static bool MayHaveSwitchedForms(this History history, Run charge) => history.Runs.Any(run =>
+        run.Role == Role.Client
+        && charge.Cause.StartsWith($"{run.Cause}.", StringComparison.Ordinal)
+        && run.Block.Exists(one => SingleCallRequests.HasBothForms(one.Instruction)));
+
     // Events and projections.
 
     /// <summary>D7: after a restore or a failover, the events and rows of an entity that had turns by then can go back.</summary>

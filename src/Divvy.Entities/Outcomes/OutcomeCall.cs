@@ -21,7 +21,9 @@ internal sealed class OutcomeCall(OutgoingCall call, TimeSpan timeout)
         var hasOutcome = false;
         try
         {
-            var reply = await scope.AwaitAsync(SendAsync(scope.Token)).ConfigureAwait(false);
+            var reply = await scope.AwaitAsync(SendAsync(attempt is not null, scope.Token)).ConfigureAwait(false);
+            if (reply.IsEmpty && scope.Token.IsCancellationRequested)
+                throw await scope.ExplainEndAsync().ConfigureAwait(false);
             hasOutcome = !reply.IsEmpty && (reply.IsDone || reply.IsFault);
             return reply;
         }
@@ -37,10 +39,18 @@ internal sealed class OutcomeCall(OutgoingCall call, TimeSpan timeout)
     }
 
     /// <summary>It is asynchronous, so that a token that is cancelled already fails the task.</summary>
-    private async ValueTask<EntityReply> SendAsync(CancellationToken cancellation)
+    private async ValueTask<EntityReply> SendAsync(bool isJournaled, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
-        var wait = call with { Operation = (_, token) => new OutcomeWait(call, timeout).RunAsync(token) };
-        return await wait.SendAsync(cancellation).ConfigureAwait(false);
+        return await (call with { Operation = WaitAsync }).SendAsync(cancellation).ConfigureAwait(false);
+
+        async ValueTask<EntityReply> WaitAsync(long number, CancellationToken token)
+        {
+            var reply = await new OutcomeWait(call, timeout).RunAsync(token).ConfigureAwait(false);
+            // A journal must not take a cancellation for the timeout.
+            if (isJournaled && reply.IsEmpty)
+                token.ThrowIfCancellationRequested();
+            return reply;
+        }
     }
 }

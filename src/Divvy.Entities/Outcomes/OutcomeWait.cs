@@ -23,7 +23,8 @@ internal sealed class OutcomeWait(OutgoingCall call, TimeSpan timeout)
     /// <summary>A poll must end well before the deadline of its call.</summary>
     private TimeSpan LongestPoll => transport.Options.CallTimeout * 2 / 3;
 
-    /// <summary>Returns the method's result or failure, or an empty reply when the time is up.</summary>
+    /// <summary>Returns the method's result or failure, or an empty reply when the time is up. After the
+    /// cancellation, it returns an empty one too, or throws.</summary>
     public async ValueTask<EntityReply> RunAsync(CancellationToken cancellation)
     {
         for (var failures = 0; ;)
@@ -67,7 +68,7 @@ internal sealed class OutcomeWait(OutgoingCall call, TimeSpan timeout)
 
     private bool IsOfDeletion(EntityReply reply) => hadState == true && reply is { IsDone: true, Exists: false };
 
-    /// <summary>Null: the time is up.</summary>
+    /// <summary>Null: the time is up, or the wait is cancelled.</summary>
     private async Task<EntityReply?> PollAsync(CancellationToken cancellation)
     {
         var left = Left;
@@ -77,18 +78,18 @@ internal sealed class OutcomeWait(OutgoingCall call, TimeSpan timeout)
         var limit = 2 * transport.Options.CallTimeout;
         using var late = new SafeTimeout(left < limit ? left : limit, transport.Time);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation, late.Token);
-        try
+        var question = SharedPolls.Question.Of(call, hadState == true);
+        var reply = await transport.Polls
+            .AskAsync(question, token => AskAsync(LongestPoll, token), transport.Stopping, end.Token)
+            .ConfigureAwait(false);
+        if (reply is null)
         {
-            var question = SharedPolls.Question.Of(call, hadState == true);
-            var reply = await transport.Polls.AskAsync(question, token => AskAsync(LongestPoll, token), end.Token)
-                .ConfigureAwait(false);
-            // A shared poll can have begun before this wait, and have seen the deletion of an earlier entity.
-            return IsOfDeletion(reply) ? await AskAsync(TimeSpan.Zero, end.Token).ConfigureAwait(false) : reply;
+            var hasEnded = left < limit || cancellation.IsCancellationRequested;
+            return hasEnded ? null : EntityReply.Failed(Outcome.Unavailable, "The owner has not responded.");
         }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
-        {
-            return left < limit ? null : EntityReply.Failed(Outcome.Unavailable, "The owner has not responded.");
-        }
+
+        // A shared poll can have begun before this wait, and have seen the deletion of an earlier entity.
+        return IsOfDeletion(reply) ? await AskAsync(TimeSpan.Zero, cancellation).ConfigureAwait(false) : reply;
     }
 
     private async Task<EntityReply> AskAsync(TimeSpan longest, CancellationToken cancellation)

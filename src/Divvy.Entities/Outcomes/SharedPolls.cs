@@ -10,17 +10,25 @@ internal sealed class SharedPolls
     private readonly Dictionary<Question, Poll> polls = [];
 
     /// <summary>Joins the poll that asks the same question, or starts one. Its reply must not be changed.</summary>
-    public async Task<EntityReply> AskAsync(
-        Question question, Func<CancellationToken, Task<EntityReply>> start, CancellationToken cancellation)
+    /// <param name="question">What it asks.</param>
+    /// <param name="start">Starts a poll.</param>
+    /// <param name="stopping">The process stops, which ends its polls anyway.</param>
+    /// <param name="cancellation">Ends the wait with null. A stop ends thousands, whose exceptions would take seconds.
+    /// </param>
+    public async Task<EntityReply?> AskAsync(
+        Question question, Func<CancellationToken, Task<EntityReply>> start, CancellationToken stopping,
+        CancellationToken cancellation)
     {
         var poll = Join(question, start);
         try
         {
-            return await poll.Reply.WaitAsync(cancellation).ConfigureAwait(false);
+            var waiting = poll.Reply.WaitAsync(cancellation);
+            await ((Task)waiting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return waiting.IsCanceled ? null : await waiting.ConfigureAwait(false);
         }
         finally
         {
-            if (Leave(question, poll))
+            if (Leave(question, poll) && !stopping.IsCancellationRequested)
                 await poll.End.CancelSafelyAsync().ConfigureAwait(false);
         }
     }

@@ -42,12 +42,19 @@ internal sealed class WaitScope : IDisposable
         }
         catch (OperationCanceledException) when (end.IsCancellationRequested)
         {
-            own.ThrowIfCancellationRequested();
-            // The caller's code must not continue within the host's announcement of its stop.
-            await Task.Delay(hasBegunLate ? lateDelay : TimeSpan.Zero, time, own)
-                .ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-            throw new HandedBackException();
+            throw await ExplainEndAsync().ConfigureAwait(false);
         }
+    }
+
+    /// <summary>Returns the exception to throw after <see cref="Token"/> was cancelled.</summary>
+    public async Task<Exception> ExplainEndAsync()
+    {
+        if (own.IsCancellationRequested)
+            return new OperationCanceledException(own);
+        // The caller's code must not continue within the host's announcement of its stop.
+        await Task.Delay(hasBegunLate ? lateDelay : TimeSpan.Zero, time, own)
+            .ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        return new HandedBackException();
     }
 
     public void Dispose()

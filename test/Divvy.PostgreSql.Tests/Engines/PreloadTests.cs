@@ -1,4 +1,6 @@
 using Divvy.Client.Storage;
+using Divvy.Core.Keys;
+using Divvy.StorageFormats;
 using Divvy.Testing;
 using Divvy.TestKit;
 
@@ -67,6 +69,38 @@ public sealed class PreloadTests : IAsyncLifetime
         (store.Get<int>("1"), store.Contains("2"), store.Get<int>("3"), store.Get<int>(new("3", "new"))).ShouldBe((-1, false, 3, -3));
         store.Get<int>("4").ShouldBe(fault == "another owner in between" ? -4 : 4);
         (engine.Scanned, engine.ReadKeys.Count).ShouldBe((scanned, scanned == 0 ? 3 : 0));
+    }
+
+    [Fact]
+    public async Task Switch_AfterWritesOfPagesAndReceipts_HasThoseBesideTheUnchangedOnes()
+    {
+        string[] names = [.. from prefix in new[] { $"{Bookkeeping.KeyReceiptPrefix}A.", Bookkeeping.PagePrefix }
+                             from name in new[] { "kept", "gone", "changed", "new" }
+                             select prefix + name];
+        await WriteAsync(name => name.EndsWith("new", StringComparison.Ordinal) ? null : 1);
+        next = owners.Instance(engine, time: time);
+        await next.Lifecycle.PrepareAsync(owners.Shard(1), default);
+        await WriteAsync(name => name.EndsWith("gone", StringComparison.Ordinal) ? null : 2, except: "kept");
+
+        await former.Lifecycle.HandOffAsync(owners.Shard(1, sendNote: note =>
+        {
+            next.Lifecycle.Receive(owners.Shard(1).Shard, note);
+            return Task.CompletedTask;
+        }), default);
+        engine.Reset();
+        await owners.OwnAsync(next, 2);
+
+        (await next.Require(KeyHash.Of("1")).TransactAsync("1", Read, default)).ShouldBe([1, null, 2, 2, 1, null, 2, 2]);
+        engine.Scanned.ShouldBe(0);
+
+        List<int?> Read(ShardTransaction transaction) => [.. names.Select(name => (int?)transaction.Find(new("1", name))?.Bytes[0])];
+
+        async Task WriteAsync(Func<string, byte?> valueOf, string except = "none") => await former.Require(KeyHash.Of("1")).TransactAsync("1", transaction =>
+        {
+            foreach (var name in names.Where(name => !name.EndsWith(except, StringComparison.Ordinal)))
+                transaction.Apply(new(new("1", name), valueOf(name) is { } value ? new([value], 0) : null));
+            return true;
+        }, default);
     }
 
     [Fact]

@@ -13,9 +13,9 @@ internal static class ValueCodec
 {
     public const int StampBytes = 39;
 
-    public static string PathOf(KeyedValue value) => $"{PathOf(value.Key)}/{value.Name}";
+    public static string PathOf(KeyedValue value) => $"{PathOfKey(value.Key)}/{value.Name}";
 
-    public static string PathOf(string key) => $"{KeyHash.Of(key):x16}/{TableKey.Escape(key)}";
+    public static string PathOfKey(string key) => $"{KeyHash.Of(key):x16}/{TableKey.Escape(key)}";
 
     public static byte[] ContentOf(KeyedValue value) => ValueContent.Of(value.Value.Memory, value.ExpiresMs);
 

@@ -113,7 +113,7 @@ internal sealed class ValueService(IEtcdClient store, StoreLayout layout, StoreM
             return request.Hashes.Select(hash => ($"{hash:x16}", $"{hash:x16}0"));
         var spans =
             from names in request.Names
-            let key = ValueCodec.PathOf(names.Key)
+            let key = ValueCodec.PathOfKey(names.Key)
             select (First: $"{key}/{names.First}", End: names.End is "" ? $"{key}0" : $"{key}/{names.End}");
         return spans.OrderBy(span => span.First, StringComparer.Ordinal);
     }

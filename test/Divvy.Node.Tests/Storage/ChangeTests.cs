@@ -54,7 +54,7 @@ public sealed class ChangeTests
 
         string.Join(' ', kinds.Select(ValueKinds.WordOf)).ShouldBe(
             "slot/ reply/ once/ timer/ out/ from/ parked/ retry/ event/ last/ run/ draft/ request/ step/ body/ effect: change: fill: items: trash: "
-                + "bundle: erase: idle: source: part: incarnation: cleanup: page: begun:");
+                + "bundle: erase: idle: source: part: incarnation: cleanup: page: begun: page:~");
         foreach (var kind in kinds)
             ValueNames.Parse(ValueNames.Of("A:B", kind, "c:d")).ShouldBe(("A:B", kind, "c:d"));
     }

@@ -47,7 +47,7 @@ public sealed class AuthorizationTests(RoleCluster cluster) : IClassFixture<Role
         string[] reserved =
         [
             "Address.type",
-            "EntityRequest.fire", "EntityRequest.journal", "EntityRequest.probe",
+            "EntityRequest.counts_keys", "EntityRequest.fire", "EntityRequest.journal", "EntityRequest.probe",
             "FillOperation.claim", "FillOperation.rebuild", "FillOperation.report",
             "Invocation.lacks_marks", "Invocation.whole",
             "Message.cause", "Message.drop_command", "Message.effect", "Message.incarnation", "Message.is_outcome", "Message.on_failure",

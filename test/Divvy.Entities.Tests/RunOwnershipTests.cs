@@ -100,6 +100,8 @@ public sealed class RunOwnershipTests
     public async Task KeyedCall_WhoseSeedFindsNoRoom_GetsNoIdentifier()
     {
         await using var world = await World.StartAsync(1, more: services => services.AddShardStore(World.Space, store => store.MaxBytes = 1 << 20));
+        // Only a seed in the full form counts as a value.
+        world.ClientFor("k").Transport.OlderInstances.ObserveOwner(EntityRequest.KeysProtocol - 1);
         var hasRun = false;
         world.Programs["id"] = _ => Task.FromResult($"{hasRun = true}");
         var count = 0;

@@ -159,6 +159,27 @@ public sealed class OutcomeTests
     }
 
     [Fact]
+    public async Task Polls_LeaveRoomInAShortQueue()
+    {
+        await using var world = await StartAsync(options: options => options.MaxQueuedTurns = 8);
+        var client = world.ClientFor("a");
+        var waits = Enumerable.Range(0, 30).Select(user => client.For(new EntityCallContext { User = $"{user}" }).Get<Cashbox>("a").WaitForOutcomeAsync(forever)).ToList();
+        await world.EnteredAsync("outcome", times: 60);
+        var held = world.Script.Hold("outcome");
+        await CashboxOf(world, "a").AddAsync(1);
+        await world.EnteredAsync("outcome", times: 61);
+
+        var calls = Enumerable.Range(0, 5).Select(_ => CashboxOf(world, "a").AddAsync(1)).ToList();
+        var turns = ((EntityShard)world.ShardsOf("a").Require(KeyHash.Of("a")).Worker!).Turns;
+        await Eventually.Until(() => turns.Activations.WaitingCount >= 5, "the calls");
+        held.SetResult();
+
+        (await Task.WhenAll(calls)).Max().ShouldBe(6);
+        await CashboxOf(world, "a").CloseAsync("paid");
+        (await Task.WhenAll(waits).Within("the outcomes")).ShouldAllBe(outcome => outcome == "paid");
+    }
+
+    [Fact]
     public async Task Waits_ShareTheirReadsOnlyWithAnEqualContext_AndNeverFillTheQueue()
     {
         await using var world = await StartAsync(options: options => options.MaxQueuedTurns = 32);

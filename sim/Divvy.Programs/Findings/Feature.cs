@@ -13,6 +13,8 @@ internal enum Feature
     AbandonedCall,
     KeyedCall,
     KeyedRequest,
+    KeyAtEntity,
+    Wait,
     Message,
     SingleTimer,
     IntervalTimer,

@@ -205,10 +205,14 @@ internal static partial class Allowances
         // After a rewind, the entity's records come again in one delivery, whose turn finds them to be repeats.
         var getsRepeats = history.Happened(TimeSpan.Zero, caller.Ended, Op.Rewind)
             && evidence.Work.Values.Any(one => one.Op == Op.Record && one.Entity == entity);
-        // Each retry or drop by an operator takes one turn for each parked item, even if that turn runs no code.
-        var commands = history.Operations.Count(one => one.Op is Op.Retry or Op.Drop && one.Began <= caller.Ended && one.Ended >= began);
+        // Each retry or drop by an operator takes one turn for each parked item, even if that turn runs no code. A retry
+        // returns when it is stored, and its turn then waits like a call.
+        var commands = history.Operations.Count(one => one.Op is Op.Retry or Op.Drop && one.Began <= caller.Ended
+            && one.Ended + (one.Op == Op.Retry ? callTimeout : TimeSpan.Zero) >= began);
         var parked = evidence.Work.Values.Count(one => one.Entity == entity && one.MayHaveFailed(one.Attempts.FindAll(run => run.Began <= caller.Ended)));
-        return requests + work + (getsRepeats ? 1 : 0) + (commands * parked) > history.Settings.Queue;
+        // A turn that runs no code also checks whether an entity has expired.
+        var checks = Expiring.Has(entity) ? 1 : 0;
+        return requests + work + checks + (getsRepeats ? 1 : 0) + (commands * parked) > history.Settings.Queue;
 
         // The recorder does not see when an interrupted run has ended, or a call that was not awaited.
         static TimeSpan LastRequestOf(Run run) =>
@@ -527,11 +531,15 @@ internal static partial class Allowances
         static long PeriodOf(DateTimeOffset time) => (long)((time - DateTimeOffset.UnixEpoch) / keyPeriod);
     }
 
-    /// <summary>E28 and E37: the two forms of an endpoint derive different causes from a key that both have lost.</summary>
-    public static bool MayHaveSwitchedForms(this History history, Run charge) => history.Runs.Any(run =>
-        run.Role == Role.Client
-        && charge.Cause.StartsWith($"{run.Cause}.", StringComparison.Ordinal)
-        && run.Block.Exists(one => SingleCallRequests.HasBothForms(one.Instruction)));
+    /// <summary>E28 and E37: the two forms of an endpoint derive different causes from a key that has left nothing, or whose
+    /// records a restore has lost. This says that the request of a run had reached both.</summary>
+    public static bool HasSwitchedForms(this History history, Run run) => history.SingleCalls
+        .Where(one => one.Sent <= run.Began && run.Cause.StartsWith($"{one.Path}.", StringComparison.Ordinal))
+        .DistinctBy(one => one.IsAtEntity).Count() > 1;
+
+    /// <summary>E12: the record of a request that has changed nothing is deleted, so the other form cannot find it.</summary>
+    public static bool MayBeNewInOtherForm(this History history, Run later) => history.HasSwitchedForms(later)
+        && !history.Runs.Exists(run => run.IsCommitted && run.Id < later.Id && run.Cause.Split('.')[0] == later.Cause.Split('.')[0]);
 
     // Events and projections.
 

@@ -64,7 +64,7 @@ internal sealed class EffectRules(Evidence evidence)
         var first = charges[0];
         if (charges.Find(run => run.Start.EffectId != first.Start.EffectId) is not { } other || evidence.Find(first.Job.Parent) is not { } parent)
             return;
-        if (history.MayBeLost(parent) && (history.MayBeNewUseOfKey(first) || history.MayHaveSwitchedForms(first)))
+        if (history.MayBeLost(parent) && (history.MayBeNewUseOfKey(first) || history.HasSwitchedForms(other)))
             return;
         var when = history.MayBeLost(parent) ? " after going back" : "";
         evidence.Report("effects", $"a cause is charged under two identifiers{when}", other, $"after #{first.Id}");

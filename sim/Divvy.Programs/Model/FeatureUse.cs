@@ -55,6 +55,8 @@ internal static class FeatureUse
         (Feature.NewId, seen.Op == Op.NewId),
         (Feature.KeyedCall, seen.Op == Op.Keyed),
         (Feature.KeyedRequest, seen.Op.IsCall() && caller.Role == Role.Request),
+        (Feature.KeyAtEntity, caller is { Role: Role.Client, Block: [var step] } && SingleCallRequests.Includes(step.Instruction)),
+        (Feature.Wait, caller is { Role: Role.Client, Block: [{ Instruction.Op: Op.Await }] }),
         (Feature.AwaitedCall, seen.Op == Op.Call && caller.IsTurn),
         (Feature.ConcurrentCall, seen.Op == Op.Call
             && seen.Path[caller.Cause.Length..].Contains(Instruction.WordOf(Op.Together), StringComparison.Ordinal)),

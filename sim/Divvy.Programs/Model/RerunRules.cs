@@ -29,7 +29,8 @@ internal sealed class RerunRules(Evidence evidence)
     }
 
     private bool MustRepeat(List<Run> same, Run earlier, Run later) =>
-        !history.WentBack(earlier.Began, later.Ended) && !history.MayTakeAnotherPath(same.TakeWhile(run => run.Id <= later.Id));
+        !history.WentBack(earlier.Began, later.Ended) && !history.MayTakeAnotherPath(same.TakeWhile(run => run.Id <= later.Id))
+        && !history.MayBeNewInOtherForm(later);
 
     /// <summary>The run after one that is left out must be back on the path.</summary>
     private List<Run> WithoutHeldRacers(List<Run> same)

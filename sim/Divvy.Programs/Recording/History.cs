@@ -28,6 +28,9 @@ internal sealed class History(Script script, string prefix = "")
 
     public ConcurrentQueue<(string Path, Instruction Request, Response Response, TimeSpan Sent, TimeSpan At)> Responses { get; } = [];
 
+    /// <summary>The attempts of requests with a single call, and the form of the endpoint that each has reached.</summary>
+    public ConcurrentQueue<(string Path, bool IsAtEntity, TimeSpan Sent)> SingleCalls { get; } = [];
+
     /// <summary>The writes that the table has accepted, by key.</summary>
     public ILookup<string, (TimeSpan At, Row Row)> RowWrites { get; set; } = Array.Empty<(TimeSpan, Row)>().ToLookup(_ => "");
 

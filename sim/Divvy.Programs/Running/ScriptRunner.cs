@@ -193,7 +193,8 @@ public sealed class ScriptRunner
     {
         var sent = outside.Now;
         var isAtEntity = SingleCallRequests.IsAtEntity(one, attempt);
-        var response = await simulated.RequestSingleCallAsync(node + attempt, one.Name, $"{one.Name}/{one.Number}", new(path, 0, $"{one}"), isAtEntity);
+        history.SingleCalls.Enqueue((path, isAtEntity, sent));
+        var response = await simulated.RequestSingleCallAsync(node + attempt, one.Name, SingleCallRequests.KeyOf(one), new(path, 0, $"{one}"), isAtEntity);
         if (response.Status == 200)
             history.Responses.Enqueue((path, one, response, sent, outside.Now));
     }

@@ -90,7 +90,7 @@ internal sealed class OutcomePolls(EntityContext context, OpenShard shard, TurnR
         {
             if (!watched.TryGetValue(key, out var watch))
             {
-                watch = new(shard, key);
+                watch = new(shard, key, context.Options.MaxQueuedTurns);
                 watched.Add(key, watch);
             }
 

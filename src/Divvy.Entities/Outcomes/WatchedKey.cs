@@ -9,11 +9,12 @@ internal sealed class WatchedKey : IDisposable
     private const int MaxReads = 16;
 
     private readonly OpenShard shard;
-    private readonly SemaphoreSlim reads = new(MaxReads);
+    private readonly SemaphoreSlim reads;
     private TaskCompletionSource changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public WatchedKey(OpenShard shard, string key)
+    public WatchedKey(OpenShard shard, string key, int maxQueuedTurns)
     {
+        reads = new(Math.Clamp(maxQueuedTurns / 4, 1, MaxReads));
         this.shard = shard;
         Key = key;
         shard.Watch(new(key, ValueWatchers.AnyData), Wake);

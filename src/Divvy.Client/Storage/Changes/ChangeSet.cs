@@ -15,6 +15,12 @@ internal sealed class ChangeSet : IReadOnlyList<Change>
     private Change[] changes = [];
     private Dictionary<StateKey, int>? indexes;
 
+    public ChangeSet()
+    {
+    }
+
+    public ChangeSet(int capacity) => changes = new Change[capacity];
+
     public int Count { get; private set; }
 
     public IEnumerable<StateKey> Keys => this.Select(change => change.Key);

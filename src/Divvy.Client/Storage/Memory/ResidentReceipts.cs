@@ -10,6 +10,9 @@ internal sealed class ResidentReceipts
     /// <summary>One <see cref="PackedValues"/> has a size limit, which a single busy entity would reach.</summary>
     private const int Parts = 32;
 
+    /// <summary>Enough for those that a shard deletes in a second.</summary>
+    private const int MaxCopies = 256;
+
     /// <summary>Those that are held or cannot be packed. A null value hides what the table has.</summary>
     private readonly Dictionary<StateKey, StoredValue?> objects = [];
 
@@ -129,7 +132,7 @@ internal sealed class ResidentReceipts
 
     private ref (StateKey Key, StoredValue? Value) CopyOf(StateKey key)
     {
-        recent ??= new (StateKey, StoredValue?)[Parts];
-        return ref recent[PartOf(key)];
+        recent ??= new (StateKey, StoredValue?)[MaxCopies];
+        return ref recent[(key.Name[^1] + (61 * key.Name[^2]) + (7 * key.Name[^3])) % MaxCopies];
     }
 }

@@ -65,9 +65,9 @@ internal sealed class ShardTable(ILocalTable table, ShardClaim claim)
     {
         StoredValue? value = null;
         var first = TableKey.Of(KeyHash.Of(key.Key), key.Key, key.Name);
-        table.Read(first, [.. first, 0], (_, content) =>
+        table.Read(first, end: null, (found, content) =>
         {
-            value = ValueOf(content);
+            value = found.SequenceEqual(first) ? ValueOf(content) : null;
             return false;
         });
         return value;

@@ -21,6 +21,9 @@ internal sealed class ShardValues(string shard, long maxBytes, ResidentValues re
     /// <summary>So many deletions are worth a batch of their own.</summary>
     private const int MaxWaitingDeletions = 64;
 
+    /// <summary>More would leave gaps in the batches.</summary>
+    private const int DeletionsAtOnce = 16;
+
     private readonly ExpiryIndex expiries = new(resident, isCached: cache is not null);
     private readonly List<WriteBatch> batches = [];
     private readonly FullStoreBackoff backoff = new();
@@ -204,15 +207,21 @@ internal sealed class ShardValues(string shard, long maxBytes, ResidentValues re
     }
 
     /// <summary>Queues the deletion of what has expired, and leaves most of the queue to writers.</summary>
-    public void Expire(long nowMs)
+    /// <returns>False: some of it has to wait.</returns>
+    public bool Expire(long nowMs)
     {
-        foreach (var (_, key) in expiries.Expired(nowMs))
+        var expired = expiries.Expired(nowMs).Where(one => ReadAhead(one.Key)?.IsLive(nowMs) == false);
+        foreach (var some in expired.Chunk(DeletionsAtOnce))
         {
             if (batches.Count > MaxBatches / 4)
-                return;
-            if (ReadAhead(key)?.IsLive(nowMs) == false)
-                Add([new(key, null)]);
+                return false;
+            var deletions = new ChangeSet(some.Length);
+            foreach (var (_, key) in some)
+                deletions.Add(new(key, null));
+            Add(deletions);
         }
+
+        return true;
     }
 
     /// <summary>Whether values have expired, and whether their deletion can wait for another write. Watchers wait for

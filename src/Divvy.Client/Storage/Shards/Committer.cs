@@ -134,6 +134,10 @@ internal sealed class Committer(
         Flush();
     }
 
+    /// <summary>Queues the deletion of what has expired. The next batch looks again only for what has found no room.
+    /// Call it under the shard's lock.</summary>
+    public void Expire() => hasExpired = !values.Expire(shard.NowMs);
+
     /// <summary>Adds the recently written keys to the note for the next owner.</summary>
     public void AddRecentWrites(StoreNote note)
     {

@@ -238,7 +238,7 @@ internal sealed class OpenShard
         {
             if (!IsOpen)
                 return;
-            values.Expire(NowMs);
+            committer.Expire();
             isReady = values.HasReady;
         }
 

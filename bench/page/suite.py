@@ -16,10 +16,10 @@ from rendering import render
 HERE = BENCH / "page"
 RESULTS = HERE / "figures.json"
 PRODUCT = "src", "Directory.Build.props", "Directory.Packages.props"
-BUILDS = ["app build current peers", "peers build divvy bare orleans", "gateway build", "coordination build", "collections build",
+BUILDS = ["app build current release peers", "peers build divvy bare orleans", "gateway build", "coordination build", "collections build",
           "effects build", "sources build"]
 MEASUREMENTS = {
-    "requests": "app keyed 5 entities postgres orleans",
+    "requests": "app keyed 5 entities entities@ postgres orleans",
     "cold": "app cold 1 entities postgres",
     "start": "app start 5 entities empty",
     "rest": "app rest 1 entities orleans",

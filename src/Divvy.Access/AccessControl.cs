@@ -19,6 +19,9 @@ public sealed partial class AccessControl : IDisposable
     private const string Bearer = "Bearer ";
     private const string CommonName = "2.5.4.3";
 
+    private static readonly string[] proxyHeaders =
+        ["Forwarded", "Via", "X-Forwarded-For", "X-Forwarded-Proto", "X-Forwarded-Host", "X-Real-IP"];
+
     private static readonly IReadOnlyList<Grant> everything = [new Grant(AccessRole.Admin)];
 
     private readonly UserBook? users;
@@ -87,7 +90,8 @@ public sealed partial class AccessControl : IDisposable
     {
         var address = http.Connection.RemoteIpAddress ?? IPAddress.None;
         address = address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
-        var isAtHome = users is null && IPAddress.IsLoopback(address) && !CrossSite.IsOfForeignPage(http.Request);
+        var isAtHome = users is null && IPAddress.IsLoopback(address) && !CrossSite.IsOfForeignPage(http.Request)
+            && !IsOfProxy(http.Request.Headers);
         return new Caller(user?.Name ?? Caller.AnonymousName, user?.Grants ?? (static () => null))
         {
             Address = address.ToString(),
@@ -98,6 +102,9 @@ public sealed partial class AccessControl : IDisposable
                 : "set DIVVY_TOKEN, or run 'divvy login --server' with this address",
         };
     }
+
+    /// <summary>A proxy or a sidecar connects from loopback, wherever its caller is.</summary>
+    private static bool IsOfProxy(IHeaderDictionary headers) => proxyHeaders.Any(headers.ContainsKey);
 
     /// <summary>Nothing behind the door sees the token, so nothing logs it or takes it for one of etcd.</summary>
     private static string? TakeToken(IHeaderDictionary headers)

@@ -17,7 +17,8 @@ internal sealed class EndpointOptions
     private static readonly Uri standard = new("http://127.0.0.1:2379");
 
     private readonly Option<ServerList?> endpoints = TypedOption.Etcd(
-        "--endpoints", "The client addresses of the members. Default: 127.0.0.1:2379.");
+        "--endpoints",
+        $"The client addresses of the members. Default: {ServerListOption.Variable}, or 127.0.0.1:2379.");
     private readonly Option<string?> user = TypedOption.Text(
         "--user", "NAME[:PASSWORD]",
         $"Log in as this user. The password can be in {EtcdLogin.PasswordVariable}, or in the file that"
@@ -27,12 +28,29 @@ internal sealed class EndpointOptions
     public IEnumerable<Option> All => [endpoints, user, .. credentials.All];
 
     /// <exception cref="CommandException">They contradict each other, or a file cannot be read.</exception>
-    public StoreClient Open(ParseResult parsed, CommandConsole console)
+    public async Task<StoreClient> OpenAsync(ParseResult parsed, CommandConsole console, CancellationToken cancel)
+    {
+        var given = parsed.GetValue(endpoints);
+        if (given is not null || string.IsNullOrEmpty(console.Variable(ServerListOption.Variable)))
+            return Open(given?.Servers ?? [standard], parsed, console);
+        var servers = ServerListOption.Read(null, console);
+        await using (var probe = Open(servers, parsed, console))
+        {
+            if (!await probe.LacksEtcdApiAsync(cancel))
+                return Open(servers, parsed, console);
+        }
+
+        console.Error.WriteLine(
+            $"The servers in {ServerListOption.Variable} use etcd, so this command connects to {standard.Authority}."
+                + " Pass --endpoints for another etcd.");
+        return Open([standard], parsed, console);
+    }
+
+    private StoreClient Open(IReadOnlyList<Uri> members, ParseResult parsed, CommandConsole console)
     {
         var login = parsed.GetValue(user);
         if (login is not null && !login.Contains(':', StringComparison.Ordinal))
             login += $":{ReadPassword(new EtcdLogin(console.Variable))}";
-        var members = parsed.GetValue(endpoints)?.Servers ?? [standard];
         var shown = credentials.Read(parsed, console, members);
         var http = new HttpChannelOptions { Credentials = shown with { Token = null, TokenFile = null } };
         return new StoreClient(members, http, login)

@@ -48,6 +48,21 @@ internal sealed class StoreClient(IReadOnlyList<Uri> endpoints, HttpChannelOptio
         throw new CommandException(ExitCode.Unreachable, string.Join("; ", failures));
     }
 
+    /// <summary>Whether the first endpoint that responds says that it has no store. Any other failure is left to the
+    /// command.</summary>
+    public async Task<bool> LacksEtcdApiAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await AnyAsync(EtcdMethods.Status, new StatusRequest(), cancellationToken);
+            return false;
+        }
+        catch (CommandException failure)
+        {
+            return failure.InnerException is RpcException { Code: RpcStatusCode.Unimplemented };
+        }
+    }
+
     /// <summary>Asks one member.</summary>
     public async Task<TResponse> CallAsync<TRequest, TResponse>(
         Uri endpoint, RpcMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellationToken)

@@ -22,7 +22,7 @@ internal sealed class StoreVerb(CommandConsole console)
         var command = CommandSymbols.Create(name, description, [.. symbols, .. endpoints.All, format]);
         command.SetAction(async (parsed, cancellationToken) =>
         {
-            await using var client = endpoints.Open(parsed, console);
+            await using var client = await endpoints.OpenAsync(parsed, console, cancellationToken);
             var call = new StoreCall(client, console, parsed, parsed.GetValue(format));
             return (int)await run(call, cancellationToken);
         });

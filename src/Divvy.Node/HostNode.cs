@@ -10,5 +10,7 @@ internal sealed class HostNode(ShardNode node) : IHostNode
 
     public string? MemberLag => node.Runtime.MemberLag;
 
+    public IReadOnlyList<string> Omissions => node.Omissions;
+
     public IBlockingRenewer? CreateRenewer() => (node.Runtime as ClusterNode)?.CreateRenewer();
 }

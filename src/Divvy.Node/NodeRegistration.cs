@@ -50,6 +50,9 @@ internal sealed class NodeRegistration(string service, HostedNamespaces hosted)
         };
         var loggers = provider.GetRequiredService<ILoggerFactory>();
         var node = new ClusterNode(settings, options, new HostAdmission(provider), loggers);
-        return new ShardNode(node, options.LeaveOnStop || database is not null);
+        return new ShardNode(node, options.LeaveOnStop || database is not null)
+        {
+            Omissions = [.. NodeOmissions.Of(options, settings)],
+        };
     }
 }

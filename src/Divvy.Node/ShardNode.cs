@@ -38,6 +38,9 @@ public sealed class ShardNode : IAsyncDisposable
 
     internal INodeRuntime Runtime { get; }
 
+    /// <inheritdoc cref="Client.Hosting.IHostNode.Omissions"/>
+    internal IReadOnlyList<string> Omissions { get; init; } = [];
+
     internal NodeLoop Loop => ((ClusterNode)Runtime).Loop;
 
     /// <summary>The server behind the admin port; null until the node is a member.</summary>

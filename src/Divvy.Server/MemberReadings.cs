@@ -18,6 +18,7 @@ internal static class MemberReadings
             hasDisk ? SyncCounts.Of(own.Store.Metrics.Wal.GetRecentSyncs()) : null)
         {
             ValueLimitBytes = own.ValueLimit,
+            SecondsSinceBackup = (long?)own.Store.BackupAge?.TotalSeconds,
         };
     }
 

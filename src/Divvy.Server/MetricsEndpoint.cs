@@ -11,6 +11,7 @@ internal sealed class MetricsEndpoint : IDisposable
 {
     private readonly MeterProvider provider;
     private readonly RequestDelegate scrape;
+    private long scrapedAt;
 
     public MetricsEndpoint(Meter meter, IApplicationBuilder application)
     {
@@ -30,10 +31,17 @@ internal sealed class MetricsEndpoint : IDisposable
         scrape = branch.Build();
     }
 
+    /// <summary>Null: it has not been scraped.</summary>
+    public TimeSpan? ScrapeAge =>
+        Volatile.Read(ref scrapedAt) is not 0 and var at ? TimeProvider.System.GetElapsedTime(at) : null;
+
     /// <summary>Answers in the text format, even to who would rather have OpenMetrics, which ends with a mark, and as
     /// it is, even to who takes it compressed: other metrics may be written after these.</summary>
     public Task AnswerAsync(HttpContext http)
     {
+        // Divvy's own readers, such as the console, send no such header.
+        if (http.Request.Headers.UserAgent.Count > 0)
+            Volatile.Write(ref scrapedAt, TimeProvider.System.GetTimestamp());
         http.Request.Headers.Accept = "text/plain";
         http.Request.Headers.Remove("Accept-Encoding");
         return scrape(http);

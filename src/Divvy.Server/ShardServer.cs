@@ -87,6 +87,7 @@ public sealed class ShardServer : IAsyncDisposable
                 .. settings.EmptySettings,
             ],
             ReadRoles = () => ServerAccess.ReportRoles(control),
+            ReadScrapeAge = () => metrics?.ScrapeAge,
         };
         coordination = new CoordinationServer(options, client, TimeProvider.System, loggers);
         logger = loggers.CreateLogger<ShardServer>().Escaped();

@@ -157,6 +157,9 @@ public sealed class EmbeddedStore : IAsyncDisposable
     /// <summary>The members of its cluster, for a process that looks after them.</summary>
     public StoreMembers Members => new(node);
 
+    /// <inheritdoc cref="SnapshotUpkeep.BackupAge"/>
+    internal TimeSpan? BackupAge => node.Snapshots.BackupAge;
+
     /// <summary>What counts against the quota: all records, superseded ones included.</summary>
     public long EstimatedBytes
     {

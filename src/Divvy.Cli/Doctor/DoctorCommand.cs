@@ -11,11 +11,17 @@ namespace Divvy.Cli.Doctor;
 /// <summary><c>divvy doctor</c>: shows a server's <see cref="Diagnosis"/> of its cluster.</summary>
 internal static class DoctorCommand
 {
+    private static readonly string[] checks = [.. Diagnosis.Checks, .. ProductionChecks.Checks];
+
     public static Command Create(AdminVerb verb)
     {
+        var production = new Option<bool>("--production")
+        {
+            Description = "Also check the probes, the secret, backups and the other steps of 'Go to production'.",
+        };
         var ignore = new Option<string?>("--ignore")
         {
-            Description = $"Leave out these checks, separated by commas: {string.Join(", ", Diagnosis.Checks)}.",
+            Description = $"Leave out these checks, separated by commas: {string.Join(", ", checks)}.",
             HelpName = "CHECKS",
         };
         var bundle = new Option<string?>("--bundle")
@@ -26,25 +32,29 @@ internal static class DoctorCommand
         return verb.Global(
             "doctor",
             "Check the cluster for common mistakes; exit 1 if a check fails or cannot be made.",
-            [ignore, bundle],
-            (call, cancel) =>
-                RunAsync(call, ReadChecks(call.Parsed.GetValue(ignore)), call.Parsed.GetValue(bundle), cancel));
+            [production, ignore, bundle],
+            (call, cancel) => RunAsync(
+                call, call.Parsed.GetValue(production), ReadChecks(call.Parsed.GetValue(ignore)),
+                call.Parsed.GetValue(bundle), cancel));
     }
 
     private static string[] ReadChecks(string? list)
     {
         var names = (list ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        return names.Except(Diagnosis.Checks).FirstOrDefault() is { } unknown
+        return names.Except(checks).FirstOrDefault() is { } unknown
             ? throw new CommandException(
                 ExitCode.Usage,
-                $"'{SafeText.Visible(unknown)}' is not a check: use {string.Join(", ", Diagnosis.Checks)}")
+                $"'{SafeText.Visible(unknown)}' is not a check: use {string.Join(", ", checks)}")
             : names;
     }
 
-    private static async Task RunAsync(AdminCall call, string[] ignored, string? bundle, CancellationToken cancel)
+    private static async Task RunAsync(
+        AdminCall call, bool isProduction, string[] ignored, string? bundle, CancellationToken cancel)
     {
         var whole = await AskAsync(call, cancel);
-        var report = whole with { Results = [.. whole.Results.Where(result => !ignored.Contains(result.Check))] };
+        var results = whole.Results.Concat(isProduction ? whole.Production ?? SkipProduction() : []);
+        results = results.Where(result => !ignored.Contains(result.Check));
+        var report = whole with { Results = [.. results], Production = null };
         call.Console.Write(call.Format, report, Print);
         if (bundle is not null)
         {
@@ -63,6 +73,15 @@ internal static class DoctorCommand
                 $"found {(problems == 0 ? "no" : problems)} problem{(problems == 1 ? "" : "s")}"
                     + (incomplete.Count == 0 ? "" : $"; could not fully check {string.Join(", ", incomplete)}"));
         }
+    }
+
+    private static IEnumerable<CheckResult> SkipProduction()
+    {
+        const string Reason = "Its version lacks this check. Pass an upgraded server as --server.";
+        return ProductionChecks.Checks.Select(check => new CheckResult(CheckResult.Skipped, "server", Reason)
+        {
+            Check = check,
+        });
     }
 
     private static async Task<DoctorReport> AskAsync(AdminCall call, CancellationToken cancel)

@@ -11,6 +11,9 @@ internal interface IHostNode
     /// <summary>Why that member is not ready; null: it is.</summary>
     string? MemberLag { get; }
 
+    /// <summary>The <see cref="Rpc.Omissions"/> of its settings.</summary>
+    IReadOnlyList<string> Omissions { get; }
+
     /// <summary>Creates what renews the session while the thread pool is starved; null: the node has no such path.
     /// </summary>
     IBlockingRenewer? CreateRenewer();

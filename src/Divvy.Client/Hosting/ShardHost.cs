@@ -174,6 +174,8 @@ public sealed partial class ShardHost : IAsyncDisposable
     /// <summary>The clock of every wait.</summary>
     internal TimeProvider Time => clock.Time;
 
+    internal ProbeLog Probes => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(Time));
+
     /// <summary>For requests to other instances.</summary>
     internal HttpMessageInvoker Peers { get; }
 

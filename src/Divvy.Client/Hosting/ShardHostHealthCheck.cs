@@ -14,9 +14,14 @@ internal sealed class ShardHostHealthCheck(params ShardHost[] hosts) : IHealthCh
     /// <summary>An instance that failed is tried again at least this often while there is a shard for it.</summary>
     private static readonly TimeSpan triedAgainWithin = TimeSpan.FromSeconds(90);
 
+    public static HealthCheckRegistration Describe(string name, HealthStatus failure, IEnumerable<string>? tags) =>
+        new(name, services => new ShardHostHealthCheck(HostedNamespaces.HostsOf(services)), failure, tags ?? ["ready"]);
+
     public Task<HealthCheckResult> CheckHealthAsync(
         HealthCheckContext context, CancellationToken cancellationToken = default)
     {
+        foreach (var host in hosts)
+            host.Probes.Note(context.Registration.FailureStatus);
         var results = Array.ConvertAll(hosts, host => Check(host, context.Registration.FailureStatus));
         var descriptions = results.Zip(hosts, (result, host) => result.Description + ProgressOf(host));
         return Task.FromResult(

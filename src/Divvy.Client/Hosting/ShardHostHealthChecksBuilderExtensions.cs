@@ -21,8 +21,6 @@ public static class ShardHostHealthChecksBuilderExtensions
         IEnumerable<string>? tags = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        return builder.Add(new HealthCheckRegistration(
-            name, services => new ShardHostHealthCheck(HostedNamespaces.HostsOf(services)), failureStatus,
-            tags ?? ["ready"]));
+        return builder.Add(ShardHostHealthCheck.Describe(name, failureStatus, tags));
     }
 }

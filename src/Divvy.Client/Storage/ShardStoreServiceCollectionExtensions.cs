@@ -1,6 +1,7 @@
 using Divvy.Client.Hosting;
 using Divvy.Client.Servers;
 using Divvy.Configuration;
+using Divvy.Rpc;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -74,7 +75,21 @@ public static class ShardStoreServiceCollectionExtensions
         var empty = provider.GetRequiredService<SettingsReporter>().Empty;
         shards.Monitor.EmptySettings =
             options.FindEmptyConnection() is { } connection ? [.. empty, $"Divvy:{connection}"] : empty;
+        var isDevelopment = provider.GetService<IHostEnvironment>()?.IsDevelopment() == true;
+        var owner = new Lazy<ShardHost>(() => provider.GetRequiredKeyedService<ShardHost>(space));
+        shards.Monitor.FindOmissions = () => OmissionsOf(owner.Value, isDevelopment);
         shards.Shapes.Declare(() => ValuePlaces.Of(provider, space));
         return shards;
+    }
+
+    private static IEnumerable<string> OmissionsOf(ShardHost host, bool isDevelopment)
+    {
+        string?[] own =
+        [
+            isDevelopment ? Omissions.Development : null,
+            host.Options.AcceptOlderPeers ? Omissions.OlderPeers : null,
+            host.Probes.Omission,
+        ];
+        return own.OfType<string>().Concat(host.Options.Node?.Omissions ?? []);
     }
 }

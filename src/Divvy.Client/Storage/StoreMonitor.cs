@@ -18,6 +18,9 @@ internal sealed class StoreMonitor(OpenShards shards)
 
     public IReadOnlyList<string> EmptySettings { get; set; } = [];
 
+    /// <summary>Lists the instance's <see cref="Rpc.Omissions"/>.</summary>
+    public Func<IEnumerable<string>> FindOmissions { get; set; } = static () => [];
+
     /// <summary>Call it once a second. It does not wait for the engine.</summary>
     public StoreReport Take(string space)
     {
@@ -38,6 +41,8 @@ internal sealed class StoreMonitor(OpenShards shards)
             Database = database,
             Entities = TakeEntitiesReport?.Invoke(),
             EmptySettings = { EmptySettings },
+            Omissions = { FindOmissions() },
+            ListsOmissions = true,
         };
     }
 

@@ -51,9 +51,13 @@ internal static class Diagnosis
 
     public static IEnumerable<string> Checks => all.Select(check => check.Name);
 
-    public static IReadOnlyList<CheckResult> Of(DoctorFacts facts) =>
+    public static IReadOnlyList<CheckResult> Of(DoctorFacts facts) => Run(all, facts);
+
+    /// <summary>Runs some checks. One that finds nothing has a result too.</summary>
+    public static IReadOnlyList<CheckResult> Run(
+        (string Name, Func<DoctorFacts, IEnumerable<CheckResult>> Run, string IfOk)[] checks, DoctorFacts facts) =>
     [
-        .. from check in all
+        .. from check in checks
            from result in check.Run(facts).DefaultIfEmpty(new CheckResult(CheckResult.Ok, null, check.IfOk))
            select result with { Check = check.Name },
     ];

@@ -8,5 +8,8 @@ internal sealed record StateFacts(string Namespace, EntitiesView Entities, Stora
 {
     public IReadOnlyList<(string Instance, string Setting)> EmptySettings { get; init; } = [];
 
+    /// <inheritdoc cref="MonitoringReader.ReadOmissions"/>
+    public IReadOnlyList<(string Instance, List<string>? Omissions)> Omissions { get; init; } = [];
+
     public UnfinishedImport? Import { get; init; }
 }

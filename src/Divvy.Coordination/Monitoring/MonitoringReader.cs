@@ -70,6 +70,10 @@ internal sealed class MonitoringReader(StoreReportRegistry registry, NamespaceSn
     public List<(string Instance, string Setting)> ReadEmptySettings() =>
         [.. from one in reports from setting in one.Report.EmptySettings select (one.Instance, setting)];
 
+    /// <summary>Null stands for an instance whose version does not list them.</summary>
+    public List<(string Instance, List<string>? Omissions)> ReadOmissions() =>
+        [.. reports.Select(one => (one.Instance, one.Report.ListsOmissions ? one.Report.Omissions.ToList() : null))];
+
     private static DateTimeOffset? TimeOf(long unixMs) =>
         unixMs > 0 && unixMs <= LatestMs ? DateTimeOffset.FromUnixTimeMilliseconds(unixMs) : null;
 

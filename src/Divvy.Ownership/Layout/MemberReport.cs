@@ -10,6 +10,9 @@ internal sealed record MemberReport(string Id, long Bytes, long QuotaBytes, Sync
     /// <summary>The size above which the member's server rejects values; null: there is no such limit.</summary>
     public long? ValueLimitBytes { get; init; }
 
+    /// <summary>Null: it has sent no snapshot for a backup since its start.</summary>
+    public long? SecondsSinceBackup { get; init; }
+
     /// <summary>Null for a member of the embedded store, which has the version of its server.</summary>
     public string? EtcdVersion { get; init; }
 }

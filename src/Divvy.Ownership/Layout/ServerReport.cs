@@ -14,4 +14,7 @@ internal sealed record ServerReport(
 
     /// <summary>Null: its version does not report roles.</summary>
     public RoleReport? Roles { get; init; }
+
+    /// <summary>Null: nothing has scraped its metrics since its start.</summary>
+    public long? SecondsSinceScrape { get; init; }
 }

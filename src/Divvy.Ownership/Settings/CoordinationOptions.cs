@@ -132,6 +132,9 @@ public sealed record CoordinationOptions
     /// <summary>Returns what <c>divvy doctor</c> reports about this server's roles; null: it grants none.</summary>
     internal Func<RoleReport>? ReadRoles { get; init; }
 
+    /// <summary>How long ago the server's metrics were scraped; null: never.</summary>
+    internal Func<TimeSpan?>? ReadScrapeAge { get; init; }
+
     /// <summary>Returns one sentence for each invalid option, or an empty list.</summary>
     public IReadOnlyList<string> Validate()
     {

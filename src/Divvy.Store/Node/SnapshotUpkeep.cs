@@ -27,6 +27,15 @@ internal sealed class SnapshotUpkeep(
     private long bytes = folder?.Newest() is { } newest ? folder.SizeOf(newest.Name) : 0;
     private volatile bool stopping;
 
+    /// <summary>The member's time of the last backup, in ticks; -1: there has been none.</summary>
+    private long backupTicks = -1;
+
+    /// <summary>How long ago it has sent a whole snapshot to a client; null: not since its start.</summary>
+    public TimeSpan? BackupAge =>
+        Volatile.Read(ref backupTicks) is >= 0 and var ticks ? replica.Now - TimeSpan.FromTicks(ticks) : null;
+
+    public void NoteBackup() => Volatile.Write(ref backupTicks, replica.Now.Ticks);
+
     /// <summary>The snapshot that is written because the log has grown long.</summary>
     public SideWork Regular { get; } = new(replica.RunsInline);
 

@@ -148,6 +148,7 @@ internal sealed class MaintenanceService(StoreNode node, CallerResolver callers,
         }
 
         await SendAsync(hash.GetHashAndReset(), 0).ConfigureAwait(false);
+        node.Snapshots.NoteBackup();
 
         ValueTask SendAsync(byte[] piece, long remaining) => responses.WriteAsync(
             new SnapshotResponse

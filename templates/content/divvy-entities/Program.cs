@@ -1,11 +1,9 @@
 using DivvyEntities;
-using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 // All files under the content root are watched, so keep it out of the working directory, which holds the node's data.
 var builder = WebApplication.CreateBuilder(new WebApplicationOptions { Args = args, ContentRootPath = AppContext.BaseDirectory });
 builder.AddShardNode("bank");
 builder.Services.AddEntity<Account>();
-builder.Services.AddHealthChecks().AddShardHost(failureStatus: HealthStatus.Unhealthy);
 
 var app = builder.Build();
 
@@ -20,7 +18,6 @@ accounts.MapPost("/transfer", (string id, string to, decimal amount, EntityClien
 accounts.MapPut("/monthly", (string id, string to, decimal amount, EntityClient entities) =>
     entities.Get<Account>(id).PayMonthlyAsync(to, amount));
 
-app.MapHealthChecks("/health", new() { Predicate = _ => false });
-app.MapHealthChecks("/ready");
+app.MapShardProbes();
 
 app.Run();

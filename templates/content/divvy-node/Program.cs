@@ -1,10 +1,8 @@
 using System.Reflection;
-using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 // All files under the content root are watched, so keep it out of the working directory, which holds the node's data.
 var builder = WebApplication.CreateBuilder(new WebApplicationOptions { Args = args, ContentRootPath = AppContext.BaseDirectory });
 builder.AddShardNode("game");
-builder.Services.AddHealthChecks().AddShardHost(failureStatus: HealthStatus.Unhealthy);
 
 var app = builder.Build();
 
@@ -15,7 +13,6 @@ players.MapPut("/badges/{badge}", (string player, string badge, ShardStore store
 players.MapGet("/badges", (string player, ShardStore store) => store.List(player).Select(badge => badge.Name));
 
 app.MapGet("/version", () => Assembly.GetExecutingAssembly().GetName().Version?.ToString(3));
-app.MapHealthChecks("/health", new() { Predicate = _ => false });
-app.MapHealthChecks("/ready");
+app.MapShardProbes();
 
 app.Run();

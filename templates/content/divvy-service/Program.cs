@@ -1,5 +1,4 @@
 using DivvyService;
-using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 var builder = WebApplication.CreateBuilder(args);
 
@@ -8,14 +7,12 @@ var builder = WebApplication.CreateBuilder(args);
 if (builder.Configuration.GetSection("Divvy:Server").Exists())
     builder.Services.AddDivvyServer();
 builder.Services.AddShardHost<CounterShards>("counters");
-builder.Services.AddHealthChecks().AddShardHost(failureStatus: HealthStatus.Unhealthy);
 
 var app = builder.Build();
 
 // Runs on the owner of the counter's shard, whichever instance is called.
 app.MapPost("/counters/{counter}", (string counter, Shard shard, CounterShards shards) =>
     shards.Increment(shard.Id, counter)).RequireShard("counter");
-app.MapHealthChecks("/health", new() { Predicate = _ => false });
-app.MapHealthChecks("/ready");
+app.MapShardProbes();
 
 app.Run();

@@ -21,6 +21,22 @@ public sealed class ShardHostHealthCheckTests
         (entry.Status, entry.Description).ShouldBe((HealthStatus.Healthy, "a serves 1 shards of orders"));
     }
 
+    [Fact]
+    public void ProbeLog_CountsOnlyARecentProbeThatCanFail()
+    {
+        var time = new ManualTimeProvider();
+        var log = new ProbeLog(time);
+        log.Omission.ShouldBe(Omissions.NoProbe);
+        log.Note(HealthStatus.Degraded);
+        log.Omission.ShouldBe(Omissions.LenientProbe);
+        log.Note(HealthStatus.Unhealthy);
+        log.Omission.ShouldBeNull();
+
+        time.Advance(TimeSpan.FromMinutes(2));
+
+        log.Omission.ShouldBe(Omissions.NoProbe);
+    }
+
     [Theory]
     [InlineData(HealthStatus.Degraded)]
     [InlineData(HealthStatus.Unhealthy)]
@@ -173,6 +189,8 @@ public sealed class ShardHostHealthCheckTests
         public string? StoreProblem { get; init; }
 
         public string? MemberLag => lag();
+
+        public IReadOnlyList<string> Omissions => [];
 
         public IBlockingRenewer? CreateRenewer() => null;
     }

@@ -76,6 +76,8 @@ public static class ShardHostServiceCollectionExtensions
         services.AddOptions<ShardHostOptions>().BindRoot().ValidateOnStart();
         services.AddTransient<IOptionsFactory<ShardHostOptions>, NamespaceOptionsFactory<ShardHostOptions>>();
         services.AddSingleton<IValidateOptions<ShardHostOptions>, ShardHostOptionsValidator>();
+        // For MapShardProbes, which is called when no service can be added.
+        services.AddHealthChecks();
         services.TryAddSingleton<ServerChannelCache>();
         services.TryAddSingleton<ProxyNotices>();
         var namespaces = HostedNamespaces.Of(services);

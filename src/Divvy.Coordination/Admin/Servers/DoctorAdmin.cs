@@ -41,6 +41,7 @@ internal sealed class DoctorAdmin(AdminServices services)
                    select new StateFacts(name, reader.ReadEntities(), reader.ReadStorage(), services.Time.GetUtcNow())
                    {
                        EmptySettings = reader.ReadEmptySettings(),
+                       Omissions = reader.ReadOmissions(),
                        Import = UnfinishedImport.Find(name, services.Mirror.Current.Get(name).Config?.Pauses ?? []),
                    },
             ],
@@ -49,7 +50,10 @@ internal sealed class DoctorAdmin(AdminServices services)
                     ? $"{caller.Name} lacks the role monitor in {hidden} of them."
                 : null,
         };
-        return new DoctorReport(Diagnosis.Of(facts), facts.Servers, facts.Members);
+        return new DoctorReport(Diagnosis.Of(facts), facts.Servers, facts.Members)
+        {
+            Production = ProductionChecks.Of(facts),
+        };
     }
 
     /// <summary>Responds to the surveys of other servers until it is canceled.</summary>
@@ -65,6 +69,7 @@ internal sealed class DoctorAdmin(AdminServices services)
     {
         Zone = services.Options.Zone,
         Roles = services.Options.ReadRoles?.Invoke() ?? new RoleReport(0, 0),
+        SecondsSinceScrape = (long?)services.Options.ReadScrapeAge?.Invoke()?.TotalSeconds,
     };
 
     private async Task<DoctorFacts> GatherAsync()

@@ -57,6 +57,31 @@ def measure_delays(cluster, waiters, prefix):
     return sorted(delays)
 
 
+def start_jobs(cluster, waiters, prefix):
+    outcomes = [waiters.start(f"{prefix}-{number}", number) for number in range(WAITERS)]
+    waiters.settle(cluster, WAITERS)
+    return outcomes
+
+
+def finish_jobs(cluster, outcomes, prefix):
+    """Returns how many of the waits have got their outcome."""
+    with concurrent.futures.ThreadPoolExecutor(16) as pool:
+        list(pool.map(lambda number: cluster.post(number % cluster.size, f"/jobs/{prefix}-{number}"), range(WAITERS)))
+    ended, _ = concurrent.futures.wait(outcomes, 60)
+    return len([one.result() for one in ended])
+
+
+def compare_calls(cluster, waiters, prefix):
+    """The rate of other calls beside the waits, relative to that without them. Each period includes one renewal of every wait."""
+    alone = cluster.load(20)
+    outcomes = start_jobs(cluster, waiters, prefix)
+    beside = cluster.load(20)
+    assert finish_jobs(cluster, outcomes, prefix) == WAITERS
+    wait_until_idle(cluster.processes, 20)
+    print(f"{prefix}: {alone:,.0f} calls a second alone, and {beside:,.0f} beside the waits", flush=True)
+    return beside / alone
+
+
 def time_stop(cluster, number):
     began = now()
     cluster.nodes[number].stop(gently=True)
@@ -74,20 +99,16 @@ def waits(system, warm_up):
         warm_up(cluster, cluster.load)
         measure_delays(cluster, waiters, "warm")
         delays = measure_delays(cluster, waiters, "idle")
-        # A poll lasts 20 s, so each period includes one renewal of every wait.
-        alone = cluster.load(20)
-        outcomes = [waiters.start(f"job-{number}", number) for number in range(WAITERS)]
-        waiters.settle(cluster, WAITERS)
-        beside = cluster.load(20)
+        # In the first round, the JIT compiler also optimizes the code of the waits.
+        first, *later = [compare_calls(cluster, waiters, f"round-{number}") for number in range(4)]
+        outcomes = start_jobs(cluster, waiters, "job")
         stops = []
         for number in range(cluster.size):
             stops.append(time_stop(cluster, number))
             waiters.settle(cluster, WAITERS)
         cluster.nodes[0].stop()
         cluster.time_start(0)
-        with concurrent.futures.ThreadPoolExecutor(16) as pool:
-            list(pool.map(lambda number: cluster.post(number % cluster.size, f"/jobs/job-{number}"), range(WAITERS)))
-        ended, _ = concurrent.futures.wait(outcomes, 60)
-        return {"outcomes": len([one.result() for one in ended]), "calls alone, /s": alone, "beside the waits, ratio": beside / alone,
+        return {"outcomes": finish_jobs(cluster, outcomes, "job"),
+                "calls beside the first waits, ratio": first, "the same once warm": statistics.median(later),
                 "longest stop without waits, s": usual_stop, "longest stop, s": max(stops),
                 "from the turn to the response, p50, ms": statistics.median(delays), "the same, p99, ms": delays[len(delays) * 99 // 100]}

@@ -34,6 +34,17 @@ public sealed class InstallTests(PackageFeed feed, EmulatorFixture emulators) : 
         image.PEHeaders.CorHeader!.ManagedNativeHeaderDirectory.Size.ShouldBePositive();
     }
 
+    [Theory]
+    [InlineData("_Über Shop.Api", "ber-shop-api")]
+    [InlineData("商店", "service")]
+    public async Task EntitiesTemplate_WithAnyName_HasAValidNamespace(string name, string space)
+    {
+        await feed.RunAsync("dotnet", "new", "divvy", "-o", feed.Place(name));
+
+        (await File.ReadAllTextAsync(feed.Place($"{name}/Program.cs"))).ShouldContain($"AddShardNode(\"{space}\")");
+        File.Exists(feed.Place($"{name}/{space}.shapes.json")).ShouldBeTrue();
+    }
+
     [Fact]
     public async Task ServiceTemplate_Run_AnswersAShardedRequest()
     {

@@ -25,9 +25,11 @@ public sealed class JournalTests
 
     /// <summary>The first run has stopped waiting for the shipment, and has begun the refund.</summary>
     [Theory]
-    [InlineData(false, true)]
-    [InlineData(true, false)]
-    public void FailureOfAResentCall_IsKept_IfARecordedChangeFollowsIt(bool refundsFirst, bool isKept)
+    [InlineData(false, false, true)]
+    [InlineData(false, true, true)]
+    [InlineData(true, false, false)]
+    [InlineData(true, true, false)]
+    public void FailureOfAResentCall_IsKept_IfARecordedChangeFollowsIt(bool refundsFirst, bool mayHaveRun, bool isKept)
     {
         Dictionary<int, JournalPage> disk = [];
         var first = new Journal([], PageBytes);
@@ -37,7 +39,7 @@ public sealed class JournalTests
         var ship = second.Match(Identity("ship")).ShouldNotBeNull();
         if (refundsFirst)
             second.Match(Identity("refund"));
-        second.AddReply(ship, EntityReply.Failed(Outcome.MethodFailed, ""));
+        second.AddReply(ship, new(EntityReply.Failed(Outcome.MethodFailed, "")) { MayHaveRun = mayHaveRun });
         second.Close(ship);
 
         var third = new Journal(Store(disk, second), PageBytes);

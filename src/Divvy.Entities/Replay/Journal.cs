@@ -168,7 +168,7 @@ internal sealed class Journal
         }
 
         // A change that an earlier run has begun after a timeout is now the reaction to this failure.
-        var precedesChange = UnmatchedEffects > 0 && step.Intent is not null && !reply.IsDone && !reply.MayHaveEffect;
+        var precedesChange = UnmatchedEffects > 0 && step.Intent is not null && !reply.IsDone;
         Record(step, reply, precedesChange);
     }
 

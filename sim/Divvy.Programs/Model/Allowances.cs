@@ -225,11 +225,14 @@ internal static partial class Allowances
         var since = turn.Began - evidence.History.TimeToRemoveWork();
         var started = evidence.Work.Values.Where(work => work.Parent?.Entity == turn.Entity && work.Parent.Id < turn.Id);
         var messages = started.Count(work => work.Op is Op.Send or Op.Stray ? MayBePending(work, since, turn.Ended) : work.Handlers.Exists(run => run.Ended >= since));
-        var notes = evidence.Turns[turn.Entity].Count(other => other.IsCommitted && other.Id < turn.Id && other.Ended >= since && SendsNote(other));
+        var notes = evidence.Turns[turn.Entity].Count(other => other.IsCommitted && other.Id < turn.Id && MayWait(other) && SendsNote(other));
         // The receiver of a message that has failed sends the call of the sender's handler.
         var failures = evidence.Work.Values.Count(work => work.Op == Op.Send && work.Entity == turn.Entity && work.Parent?.Entity != turn.Entity
             && work.Attempts.Exists(run => run.Id < turn.Id) && work.Handlers.Exists(run => run.Ended >= since));
         return messages + notes + failures >= evidence.History.Settings.Outbox;
+
+        bool MayWait(Run sender) => sender.Ended >= since
+            || evidence.History.Operations.Any(one => one.Op == Op.Pause && one.Began <= sender.Ended + Slack && one.Ended >= since);
 
         // The interpreter sends a turn's number to the witness if it can vanish from the state.
         static bool SendsNote(Run run) => Expiring.Has(run.Entity) || run.Has(Op.Clear) || run.Has(Op.Delete)
@@ -279,7 +282,9 @@ internal static partial class Allowances
         if (runs.SkipLast(1).Any(MayHaveTimedOutByItself))
             return true;
         var branches = first.Outline.Where(one => one.Op.IsConcurrent()).SelectMany(one => one.Body).SelectMany(one => one.FlattenOwn()).ToList();
-        var dependsOnOrder = first.Uses(Op.Race, Op.Within) || branches.Exists(one => one.Op == Op.NewId);
+        var reads = branches.Distinct<Instruction>(ReferenceEqualityComparer.Instance).Where(one => one.Op == Op.Read);
+        var hasEqualReads = reads.CountBy(one => one.Name).Any(same => same.Value > 1);
+        var dependsOnOrder = first.Uses(Op.Race, Op.Within) || hasEqualReads || branches.Exists(one => one.Op == Op.NewId);
         return (dependsOnOrder && branches.Exists(IsResumedFromOutside))
             || (first.Uses(Op.Parallel) && !history.HasVirtualTime);
     }
@@ -531,15 +536,14 @@ internal static partial class Allowances
         static long PeriodOf(DateTimeOffset time) => (long)((time - DateTimeOffset.UnixEpoch) / keyPeriod);
     }
 
-    /// <summary>E28 and E37: the two forms of an endpoint derive different causes from a key that has left nothing, or whose
-    /// records a restore has lost. This says that the request of a run had reached both.</summary>
-    public static bool HasSwitchedForms(this History history, Run run) => history.SingleCalls
-        .Where(one => one.Sent <= run.Began && run.Cause.StartsWith($"{one.Path}.", StringComparison.Ordinal))
-        .DistinctBy(one => one.IsAtEntity).Count() > 1;
-
-    /// <summary>E12: the record of a request that has changed nothing is deleted, so the other form cannot find it.</summary>
-    public static bool MayBeNewInOtherForm(this History history, Run later) => history.HasSwitchedForms(later)
-        && !history.Runs.Exists(run => run.IsCommitted && run.Id < later.Id && run.Cause.Split('.')[0] == later.Cause.Split('.')[0]);
+    /// <summary>E28 and E37: the two forms of an endpoint derive different causes from a key that has left nothing. The record of
+    /// a request that has changed nothing is deleted, so the other form cannot find it.</summary>
+    public static bool MayBeNewInOtherForm(this History history, Run later)
+    {
+        var before = history.Runs.Where(run => run.Id <= later.Id && run.Cause.Split('.')[0] == later.Cause.Split('.')[0]).ToList();
+        var attempt = before.FindLastIndex(run => run.Cause.Count('.') == 1);
+        return history.HasSwitchedForms(later) && !before.Take(attempt).Any(run => run.IsCommitted);
+    }
 
     // Events and projections.
 

@@ -57,6 +57,11 @@ internal sealed class History(Script script, string prefix = "")
 
     public EntityView FinalView(string entity) => FinalReads[entity].Observations[0].View!;
 
+    /// <summary>Whether the request of a run had reached both forms of its endpoint.</summary>
+    public bool HasSwitchedForms(Run run) => SingleCalls
+        .Where(one => one.Sent <= run.Began && run.Cause.StartsWith($"{one.Path}.", StringComparison.Ordinal))
+        .DistinctBy(one => one.IsAtEntity).Count() > 1;
+
     /// <summary>Whether one of some operations was in progress between two times.</summary>
     public bool Happened(TimeSpan from, TimeSpan to, params Op[] ops) =>
         Operations.Any(one => one.Began <= to && one.Ended >= from && ops.Contains(one.Op));

@@ -138,7 +138,7 @@ internal static partial class Allowances
             "Full" => MayFindTheStoreFull(history, caller),
             // Code that runs again is stopped in this way, which the rules of reruns check. A client runs only once.
             "OutcomeUnknown" => caller.Role != Role.Client || MayHaveLostItsOutcome(evidence, call) || IsBusy(evidence, call.Name)
-                || (callees.Count > 1 && history.MayTakeAnotherPath(callees)),
+                || (callees.Count > 1 && history.MayTakeAnotherPath(callees)) || MayHaveOutlivedItsLease(history, caller, call),
             _ => false,
         };
     }
@@ -168,6 +168,11 @@ internal static partial class Allowances
 
     /// <summary>E12: the request's record has an owner too, which can be out of reach during a fault or a move.</summary>
     public static bool MayNotReachItsRecord(this History history, TimeSpan sent, TimeSpan arrived) => !history.IsTimely(sent, arrived);
+
+    /// <summary>E12: a repeat takes over from an attempt that a slow move of its record has delayed for longer than its lease.</summary>
+    private static bool MayHaveOutlivedItsLease(History history, Run caller, Observation call) =>
+        call.Result.Contains("has taken over") && history.SingleCalls.Any(one => one.Path == caller.Cause && one.Sent + RequestLease < caller.Ended
+            && !history.Responses.Any(response => response.Path == one.Path && response.Sent == one.Sent));
 
     /// <summary>E20: a deletion or an expiry removes the stored result of a keyed call, but still prevents its repeat.</summary>
     private static bool MayHaveLostItsOutcome(Evidence evidence, Observation call) =>

@@ -33,7 +33,8 @@ internal sealed partial class ReplayRules(Evidence evidence)
     private void CheckFailure(Run earlier, Run later, List<Run> same)
     {
         var thrower = ThrowerOf(later.Error);
-        if (thrower is "" || thrower != ThrowerOf(earlier.Error))
+        // A new owner can begin before the former one's run has ended.
+        if (thrower is "" || thrower != ThrowerOf(earlier.Error) || later.Began < earlier.Ended)
             return;
         var failed = same.Where(run => run.Id <= earlier.Id && ThrowerOf(run.Error) == thrower);
         if (failed.Any(Allowances.MayHaveMadeFailureFinal) || history.MayNotHaveStoredItsEnd(earlier)

@@ -306,7 +306,7 @@ internal static partial class Allowances
 
     /// <summary>docs/guides/entity-calls.md, Code that runs again: a later run can get a result in time that an earlier run has
     /// not waited for. An interrupted run does not report whether that has happened.</summary>
-    private static bool MayHaveTimedOutByItself(Run run) =>
+    public static bool MayHaveTimedOutByItself(Run run) =>
         run.End is null ? run.Uses(Op.Within) : run.Observations.Any(seen => seen is { Op: Op.Within, Result: Execution.TimedOut });
 
     /// <summary>E32: a reply is made again if no change has followed it, so the identifiers that follow it can go to other instructions.</summary>

@@ -82,7 +82,12 @@ internal sealed class RerunRules(Evidence evidence)
         foreach (var seen in run.Observations.Where(seen => seen.Op.IsCall() && ReplayRules.ThrowerOf(seen.Result) is not ""))
         {
             var callee = evidence.Causes[seen.Path].FirstOrDefault(callee => callee.IsCommitted && callee.Began > run.Ended);
-            if (callee is not null && evidence.HasReactedTo(run, seen) && !history.WentBack(run.Began, callee.Ended))
+            if (callee is null || !evidence.HasReactedTo(run, seen) || history.WentBack(run.Began, callee.Ended))
+                continue;
+            // The refund was first made after a timeout, and the run that has sent the call has timed out too.
+            var isOfTimeouts = same.TakeWhile(one => one != run).Any(Allowances.MayHaveTimedOutByItself)
+                && same.FindLast(one => one.Id < callee.Id) is { End: not null } sender && Allowances.MayHaveTimedOutByItself(sender);
+            if (!isOfTimeouts)
                 evidence.Report("reruns", "a call has taken effect after its failure was acted on", callee, $"after {run}", same);
         }
     }

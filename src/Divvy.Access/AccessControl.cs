@@ -33,6 +33,8 @@ public sealed partial class AccessControl : IDisposable
         (Time, Sessions) = (time, new BrowserSessions(time));
         HasStrictRoles = options.StrictRoles;
         this.logger = logger.Escaped();
+        if (options.UsersFile?.Trim() is "")
+            throw new InvalidOperationException("Access:UsersFile is empty. Name a file, or remove the setting.");
         if (options.UsersFile is { } path)
             users = new UserBook(path, time, this.logger, cause => NotReloaded(this.logger, cause));
         try

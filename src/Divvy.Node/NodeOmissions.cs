@@ -2,7 +2,7 @@ using Divvy.Rpc;
 
 namespace Divvy.Node;
 
-/// <summary>Compares a node's settings with docs/start/production.md. Pure.</summary>
+/// <summary>Compares a node's settings with docs/start/production.md.</summary>
 internal static class NodeOmissions
 {
     public static IEnumerable<string> Of(ShardNodeOptions options, NodeSettings settings)
@@ -11,11 +11,23 @@ internal static class NodeOmissions
         var isDiskless = settings.Database is not null;
         if (!isDiskless && options is { Tls: null, Secret: null, SecretFile: null })
             yield return Omissions.NoSecret;
-        if (!isDiskless && !options.Memberless && string.IsNullOrWhiteSpace(options.DataDirectory))
+        var hasData = !isDiskless && !options.Memberless;
+        if (hasData && string.IsNullOrWhiteSpace(options.DataDirectory))
             yield return Omissions.NoDataDirectory;
+        else if (hasData && IsInMemory(options.DataDirectory!))
+            yield return Omissions.DataInMemory;
         if (settings.Admin is not null && string.IsNullOrWhiteSpace(options.Access.UsersFile))
             yield return Omissions.NoUsers;
         if (!options.Access.StrictRoles)
             yield return Omissions.LooseRoles;
+    }
+
+    /// <summary>The directory can be yet to be created.</summary>
+    private static bool IsInMemory(string path)
+    {
+        var directory = new DirectoryInfo(path);
+        while (directory is { Exists: false, Parent: { } parent })
+            directory = parent;
+        return OperatingSystem.IsLinux() && new DriveInfo(directory.FullName).DriveType == DriveType.Ram;
     }
 }

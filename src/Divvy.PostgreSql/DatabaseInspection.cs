@@ -25,7 +25,9 @@ internal sealed class DatabaseInspection(Statements sql)
                 pg_total_relation_size(t.id), pg_stat_get_live_tuples(t.id), pg_stat_get_dead_tuples(t.id),
                 (SELECT count(*) FROM pg_catalog.pg_stat_replication),
                 current_setting('synchronous_standby_names') <> ''
-                    AND current_setting('synchronous_commit') NOT IN ('off', 'local')
+                    AND current_setting('synchronous_commit') NOT IN ('off', 'local'),
+                current_setting('synchronous_commit') = 'off'
+                    OR current_setting('fsync') = 'off' AND current_setting('neon.timeline_id', true) IS NULL
             FROM (SELECT $2::regclass AS id) AS t
             """;
         var rows = await connection.QueryAsync(statement, Read, Of(space), Of($"{sql.Schema}.entries"))
@@ -43,5 +45,6 @@ internal sealed class DatabaseInspection(Statements sql)
         DeadRows = row.GetInt64(5),
         Replicas = row.GetInt64(6),
         IsSynchronous = row.GetBoolean(7),
+        LacksDurability = row.GetBoolean(8),
     };
 }

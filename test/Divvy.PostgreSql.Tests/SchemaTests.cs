@@ -113,6 +113,22 @@ public sealed class SchemaTests(Postgres postgres) : IClassFixture<Postgres>, IA
         owners.EngineLog.Lines.ShouldContain(line => line.Contains("fsync"));
     }
 
+    /// <summary>This server runs without fsync, which Neon does not need.</summary>
+    [InstalledFact("initdb")]
+    public async Task Report_SaysWhetherCommitsAreDurable()
+    {
+        (await LacksDurabilityAsync("-c synchronous_commit=on")).ShouldBeTrue();
+        (await LacksDurabilityAsync("-c neon.timeline_id=1")).ShouldBeFalse();
+        (await LacksDurabilityAsync("-c neon.timeline_id=1 -c synchronous_commit=off")).ShouldBeTrue();
+
+        async Task<bool> LacksDurabilityAsync(string options)
+        {
+            var engine = owners.Connect($"{postgres.Connection};Options={options}", schema);
+            await engine.StartAsync(default);
+            return (await engine.InspectAsync("game", default)).LacksDurability;
+        }
+    }
+
     [InstalledFact("initdb")]
     public async Task View_JsonValues_CanBeQueriedBesideThoseThatJsonbRejects()
     {

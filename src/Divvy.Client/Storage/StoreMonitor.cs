@@ -1,3 +1,4 @@
+using Divvy.Rpc;
 using Divvy.Rpc.Sharding;
 
 namespace Divvy.Client.Storage;
@@ -41,7 +42,7 @@ internal sealed class StoreMonitor(OpenShards shards)
             Database = database,
             Entities = TakeEntitiesReport?.Invoke(),
             EmptySettings = { EmptySettings },
-            Omissions = { FindOmissions() },
+            Omissions = { FindOmissions().Concat(database?.LacksDurability == true ? [Omissions.NoDurability] : []) },
             ListsOmissions = true,
         };
     }

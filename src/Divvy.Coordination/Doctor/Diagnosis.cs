@@ -145,7 +145,7 @@ internal static class Diagnosis
             yield return Problem(
                 "store",
                 $"Its {voters} voters tolerate no more failures than {voters - 1} would, and an even split stops it.",
-                "Add or remove a voter with 'divvy store members'. Nodes do this themselves: check again later.");
+                "Add or remove a voter with 'divvy store members'. Nodes do this themselves if at least three run.");
         }
         else if (voters == 1)
         {

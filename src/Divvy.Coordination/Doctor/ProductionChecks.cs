@@ -9,6 +9,10 @@ internal static class ProductionChecks
     private const string Page = "docs/start/production.md";
     private const int MinInstances = 3;
 
+    private const string MoveData = "Stop one node at a time, move its data to a persistent disk, set"
+        + " Divvy:Node:DataDirectory to it, and wait for /ready. Nodes that all start with empty directories form an"
+        + " empty cluster.";
+
     /// <summary>A daily backup can be late.</summary>
     private const int MaxBackupHours = 26;
 
@@ -22,7 +26,7 @@ internal static class ProductionChecks
         (Omissions.LenientProbe, "probes", "Its readiness probe passes even while it serves nothing.",
             $"Call app.MapShardProbes() instead of MapHealthChecks: {Page}#1-map-the-probes."),
         (Omissions.NoSecret, "secret", "Its node port has no secret, so whoever reaches it can read all data.",
-            $"Set Divvy:Node:SecretFile: {Page}#2-create-the-secret-and-a-user."),
+            "Add Divvy:Node:SecretFile in three rolling restarts: docs/operate/nodes.md#adding-or-replacing-a-secret."),
         (Omissions.NoUsers, "access", "Its Admin port has no users, so every local process is an admin.",
             $"Set Divvy:Node:Access:UsersFile: {Page}#2-create-the-secret-and-a-user."),
         (Omissions.LooseRoles, "access", "Its roles are not strict, so operators can call entities.",
@@ -30,9 +34,13 @@ internal static class ProductionChecks
         (Omissions.OlderPeers, "access", "It accepts calls without a credential while an old peer is connected.",
             $"Set Divvy:AcceptOlderPeers to false: {Page}#3-configure-the-nodes."),
         (Omissions.NoDataDirectory, "storage", "Its data is below its working directory, which a deployment replaces.",
-            $"Set Divvy:Node:DataDirectory to a persistent disk: {Page}#3-configure-the-nodes."),
+            MoveData),
+        (Omissions.DataInMemory, "storage", "Its data directory is in memory, which a reboot empties.", MoveData),
+        (Omissions.NoDurability, "storage", "A crash of its database can lose acknowledged writes.",
+            "Turn on fsync and synchronous_commit in PostgreSQL: docs/guides/postgresql.md#when-the-database-fails."),
         (Omissions.Development, "environment", "It runs in the environment Development, which shows errors to clients.",
-            $"Remove ASPNETCORE_ENVIRONMENT and DOTNET_ENVIRONMENT: {Page}#4-start-three-nodes."),
+            "Remove ASPNETCORE_ENVIRONMENT and DOTNET_ENVIRONMENT. With PostgreSQL, first set Divvy:Store:ClusterName"
+                + " to the current name: docs/guides/postgresql.md#cluster-names."),
     ];
 
     private static readonly (string Name, Func<DoctorFacts, IEnumerable<CheckResult>> Run, string IfOk)[] all =
@@ -40,7 +48,7 @@ internal static class ProductionChecks
         ("probes", facts => Reported(facts, "probes"), "A readiness probe that can fail asks every instance."),
         ("secret", facts => Reported(facts, "secret"), "Every node port has a secret or certificates."),
         ("access", facts => Reported(facts, "access"), "Every instance has users, strict roles and no older peers."),
-        ("storage", Storage, "Every node has a data directory or a database."),
+        ("storage", Storage, "Every node has a data directory or a durable database."),
         ("environment", facts => Reported(facts, "environment"), "No instance runs in Development."),
         ("redundancy", Redundancy, "The cluster survives the loss of one process."),
         ("backup", Backup, $"A member has sent a snapshot in the last {MaxBackupHours} hours."),
@@ -88,10 +96,19 @@ internal static class ProductionChecks
     {
         const string Advice = $"Run at least three, on separate machines: {Page}#4-start-three-nodes.";
         var voters = facts.Store.Members.Count(member => !member.IsLearner);
+        var absent = facts.Store.Members.Count(member => !member.IsLearner && facts.Store.IsAbsent(member));
         if (voters == 0)
             yield return new(CheckResult.Skipped, "store", "It did not list its members.");
         else if (voters < MinInstances)
             yield return new(CheckResult.Problem, "store", $"It has {voters} of at least 3 voters.", Advice);
+        else if (voters - absent - 1 <= voters / 2)
+            yield return new(CheckResult.Problem, "store", "One more lost voter stops it.", "Start the missing ones.");
+        foreach (var (instance, reason) in facts.Namespaces.SelectMany(one => one.Facts.Unreachable).Distinct())
+        {
+            const string Remedy = "Open its port to the other instances, or correct Divvy:Address.";
+            yield return new(CheckResult.Problem, instance, $"It can take no shards: {reason}.", Remedy);
+        }
+
         foreach (var (space, _) in facts.Namespaces.Where(one => one.Facts.Takers < 2))
             yield return new(CheckResult.Problem, $"namespace {space.Name}", "It has no second instance.", Advice);
     }

@@ -9,6 +9,8 @@ internal static class Omissions
     public const string LenientProbe = "lenient-probe";
     public const string NoSecret = "no-secret";
     public const string NoDataDirectory = "no-data-directory";
+    public const string DataInMemory = "data-in-memory";
+    public const string NoDurability = "no-durability";
     public const string NoUsers = "no-users";
     public const string LooseRoles = "loose-roles";
 }

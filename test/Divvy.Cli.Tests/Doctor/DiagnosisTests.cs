@@ -26,6 +26,20 @@ public sealed class DiagnosisTests
     }
 
     [Theory]
+    [InlineData(2, 0, "problem")]
+    [InlineData(3, 0, "ok")]
+    [InlineData(3, 1, "problem")]
+    [InlineData(5, 1, "ok")]
+    [InlineData(5, 2, "problem")]
+    public void Redundancy_NeedsAQuorum_AfterOneMoreLoss(int voters, int absent, string expected)
+    {
+        var members = Enumerable.Range(0, voters).Select(n => new MemberInfo((ulong)n, $"n{n}", [], [], false)).ToList();
+        var store = new StoreFacts { Members = members, Absent = [.. members.Take(absent).Select(member => member.Name)] };
+
+        ProductionChecks.Of(new(store)).Single(result => result.Check == "redundancy").Status.ShouldBe(expected);
+    }
+
+    [Theory]
     [InlineData(64, 32, 3, "ok")]
     [InlineData(64, 33, 0, "problem")]
     [InlineData(64, 4, 4, "problem")]

@@ -33,7 +33,8 @@ public sealed class ProductionPageTests(PackageFeed feed) : IAsyncLifetime
         await File.WriteAllTextAsync(feed.Place("Live.Game/out/appsettings.Production.json"), settings);
         var nodes = new NodeSet(stage, 3);
         await nodes.StartAllAsync(feed.Place("Live.Game/out/Live.Game"), node => [$"--Divvy:Node:Admin={admins[node]}"]);
-        var check = commands[^1].Trim() + OfTheMachine;
+        var isInMemory = new DriveInfo(Directory).DriveType == DriveType.Ram;
+        var check = commands[^1].Trim() + OfTheMachine + (isInMemory ? ",storage" : "");
 
         await stage.UntilAsync("the missing steps", async () => (await FindProblemsAsync(check)).SetEquals(["probes", "backup", "alerts"]));
 
@@ -50,6 +51,9 @@ public sealed class ProductionPageTests(PackageFeed feed) : IAsyncLifetime
             return (await RunAsync(check)).Code == 0;
         });
         (await RunAsync($"divvy ns list --server {admins[0]} --token-file ops.token")).Output.ShouldContain("live-game");
+
+        await nodes[2].KillAsync();
+        await stage.UntilAsync("the lost node", async () => (await FindProblemsAsync(check)).Contains("redundancy"));
     }
 
     [Fact]
@@ -67,6 +71,24 @@ public sealed class ProductionPageTests(PackageFeed feed) : IAsyncLifetime
         string[] remedies = ["MapShardProbes", "SecretFile", "UsersFile", "StrictRoles", "AcceptOlderPeers", "DataDirectory", "ASPNETCORE_ENVIRONMENT"];
         remedies.ShouldAllBe(remedy => output.Contains(remedy));
         (await FindProblemsAsync(check.Replace(" --production", ""))).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task Node_WithItsDataInMemory_FailsTheCheck()
+    {
+        var data = $"/dev/shm/divvy-{Guid.NewGuid():N}";
+        string[] arguments = [$"--urls=http://{Stage.FreeAddress()}", $"--Divvy:Node:Port={FreePort.Probe()}", $"--Divvy:Node:Admin={admins[0]}"];
+        var node = stage.Start(Stage.Sample("Bank"), [.. arguments, $"--Divvy:Node:DataDirectory={data}"], directory: Directory);
+        try
+        {
+            await stage.UntilAsync("the omission", async () =>
+                (await RunAsync($"divvy doctor --production --server {admins[0]}")).Output.Contains("is in memory"));
+        }
+        finally
+        {
+            await node.KillAsync();
+            System.IO.Directory.Delete(data, recursive: true);
+        }
     }
 
     private async Task<HashSet<string>> FindProblemsAsync(string check)

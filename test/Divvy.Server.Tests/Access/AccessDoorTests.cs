@@ -1,10 +1,17 @@
+using Divvy.Access;
 using Divvy.Access.Roles;
 using Divvy.Access.Users;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Divvy.Server.Tests.Access;
 
 public sealed class AccessDoorTests
 {
+    [Fact]
+    public void UsersFile_ThatIsEmpty_IsRejectedByItsName() => Should
+        .Throw<InvalidOperationException>(() => new AccessControl(new() { UsersFile = "" }, TimeProvider.System, NullLogger<AccessControl>.Instance))
+        .Message.ShouldContain("UsersFile");
+
     private static readonly UsersFile users = new() { Users = [GuardedServer.User("operate:game")] };
     private static readonly string token = GuardedServer.TokenOf("operate:game");
 

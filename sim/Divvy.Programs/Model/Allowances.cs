@@ -215,8 +215,9 @@ internal static partial class Allowances
         var commands = history.Operations.Count(one => one.Op is Op.Retry or Op.Drop && one.Began <= caller.Ended
             && one.Ended + (one.Op == Op.Retry ? callTimeout : TimeSpan.Zero) >= began);
         var parked = evidence.Work.Values.Count(one => one.Entity == entity && one.MayHaveFailed(one.Attempts.FindAll(run => run.Began <= caller.Ended)));
-        // A turn that runs no code also checks whether an entity has expired.
-        var checks = Expiring.Has(entity) ? 1 : 0;
+        // Turns of their own check whether an entity has expired, and whether a move has interrupted a turn that had made a call.
+        var mayHaveMark = evidence.Turns[entity].Any(run => !run.IsCommitted && run.Uses(Op.Call, Op.Keyed) && run.Ended >= began && run.Ended <= caller.Ended);
+        var checks = (Expiring.Has(entity) ? 1 : 0) + (mayHaveMark ? 1 : 0);
         return requests + work + checks + (getsRepeats ? 1 : 0) + (commands * parked) > history.Settings.Queue;
 
         // The recorder does not see when an interrupted run has ended, or a call that was not awaited.
@@ -224,10 +225,10 @@ internal static partial class Allowances
             run.End is null || run.Uses(Op.Abandon, Op.Within) ? run.Ended + callTimeout : run.Ended;
     }
 
-    /// <summary>EntityOptions.MaxOutbox: an outbox holds that many messages and calls of handlers. So the entity must have had that many.</summary>
+    /// <summary>EntityOptions.MaxOutbox: an outbox holds that many messages and calls of handlers. A busy entity is slow to remove delivered ones.</summary>
     private static bool MayFindTheOutboxFull(Evidence evidence, Run turn)
     {
-        var since = turn.Began - evidence.History.TimeToRemoveWork();
+        var since = turn.Began - (IsBusy(evidence, turn.Entity) ? callTimeout : evidence.History.TimeToRemoveWork());
         var started = evidence.Work.Values.Where(work => work.Parent?.Entity == turn.Entity && work.Parent.Id < turn.Id);
         var messages = started.Count(work => work.Op is Op.Send or Op.Stray ? MayBePending(work, since, turn.Ended) : work.Handlers.Exists(run => run.Ended >= since));
         var notes = evidence.Turns[turn.Entity].Count(other => other.IsCommitted && other.Id < turn.Id && MayWait(other) && SendsNote(other));

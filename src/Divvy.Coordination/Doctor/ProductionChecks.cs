@@ -39,8 +39,8 @@ internal static class ProductionChecks
         (Omissions.NoDurability, "storage", "A crash of its database can lose acknowledged writes.",
             "Turn on fsync and synchronous_commit in PostgreSQL: docs/guides/postgresql.md#when-the-database-fails."),
         (Omissions.Development, "environment", "It runs in the environment Development, which shows errors to clients.",
-            "Remove ASPNETCORE_ENVIRONMENT and DOTNET_ENVIRONMENT. With PostgreSQL, first set Divvy:Store:ClusterName"
-                + " to the current name: docs/guides/postgresql.md#cluster-names."),
+            "Remove ASPNETCORE_ENVIRONMENT and DOTNET_ENVIRONMENT. With PostgreSQL, that renames the cluster, so run"
+                + " 'divvy database allow' first, and stop all nodes: docs/guides/postgresql.md#cluster-names."),
     ];
 
     private static readonly (string Name, Func<DoctorFacts, IEnumerable<CheckResult>> Run, string IfOk)[] all =

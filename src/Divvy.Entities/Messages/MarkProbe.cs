@@ -84,10 +84,12 @@ internal sealed class MarkProbe(EntityContext context, OpenShard shard, StateKey
             transaction.Store(value, new(found.Bytes, expiresMs));
     });
 
-    /// <summary>A newer message or call has its own probe.</summary>
+    /// <summary>A newer message or call has its own probe. So has a call that has ended meanwhile, whose mark differs
+    /// only in its due time.</summary>
     private Task WriteIfUnchangedAsync(Action<ShardTransaction> write) => shard.WriteLaterAsync(key.Key, transaction =>
     {
-        if (Resident.AreEqual(transaction.Find(key)?.Bytes, stored.Bytes))
+        var current = transaction.Find(key);
+        if (current?.DueMs == stored.DueMs && Resident.AreEqual(current?.Bytes, stored.Bytes))
             write(transaction);
     });
 }

@@ -69,6 +69,7 @@ internal static class DurableMember
             {
                 Repair = content.Repair,
                 IsNewlyRestored = last == Restored && entries.Count == 0,
+                CommittedAfterRestore = last == Restored ? (long)content.HardState.Commit.Value : 0,
             };
         }
         catch

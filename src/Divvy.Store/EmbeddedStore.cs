@@ -129,6 +129,7 @@ public sealed class EmbeddedStore : IAsyncDisposable
             options.Validate();
             var start = DurableMember.Start(options, environment);
             watch?.IsNewlyRestored = start.IsNewlyRestored;
+            watch?.CommittedAfterRestore = start.CommittedAfterRestore;
             return new EmbeddedStore(options, start, environment.Clock, environment.Loggers, watch, environment.Timers);
         }
         catch
@@ -284,7 +285,7 @@ public sealed class EmbeddedStore : IAsyncDisposable
             // Not by this member's own limit: it has to take what any other has let into the log.
             Limits = new PeerLimits { FrameBytes = 4 * MemberOptions.LargestRequestBytes },
             SnapshotFolder = disks.Snapshots!.Disk.Place,
-            Information = () => watch.Node?.Information(),
+            Information = watch.Information,
             MayConnect = (hello, cancellation) => watch.MayConnect(hello, peers.Tls, cancellation),
             WasRemoved = member => watch.Node?.WasRemoved(member),
             RenewForGuest = peers.Door is null

@@ -19,4 +19,8 @@ internal sealed record MemberStart(
 
     /// <summary>It was restored from a backup, and has stored no entry since.</summary>
     public bool IsNewlyRestored { get; init; }
+
+    /// <summary>The index up to which its log was committed, if it begins with a restored snapshot; otherwise 0.
+    /// </summary>
+    public long CommittedAfterRestore { get; init; }
 }

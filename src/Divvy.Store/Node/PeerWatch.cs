@@ -19,6 +19,14 @@ internal sealed class PeerWatch(StoreMetrics metrics, ILogger logger) : IPeerObs
     /// <inheritdoc cref="MemberStart.IsNewlyRestored"/>
     public bool IsNewlyRestored { get; set; }
 
+    /// <inheritdoc cref="MemberStart.CommittedAfterRestore"/>
+    public long CommittedAfterRestore { get; set; }
+
+    /// <summary>Null: it is not known yet. Until a restored member has replayed its log, it would look to
+    /// <see cref="RestoredMember"/> as if it had never run.</summary>
+    public ClusterInformation? Information() =>
+        Node is { } node && node.State.AppliedIndex >= CommittedAfterRestore ? node.Information() : null;
+
     /// <summary>See <see cref="RestoredMember"/>. A member publishes its URLs only after it has caught up.</summary>
     public bool MayConnect(Hello hello, PeerTlsOptions? tls, CancellationToken cancellationToken)
     {

@@ -50,6 +50,13 @@ internal sealed class MemberProcesses : IAsyncDisposable
         }
     });
 
+    /// <summary>A member publishes its URLs shortly after it has become ready.</summary>
+    public Task WaitForPublicationAsync() => Eventually.HoldsAsync(async () =>
+    {
+        await using var store = Connect(0);
+        (await store.MembersAsync()).ShouldAllBe(member => member.ClientUrls.Count > 0);
+    });
+
     public async Task<string> ClusterOfAsync(int node)
     {
         var answer = JsonNode.Parse(await http.GetStringAsync($"http://127.0.0.1:{RaftPorts[node]}/node"))!;

@@ -16,6 +16,7 @@ public sealed class RepeatedRestoreTests
         await servers.RunAsync($"divvy store snapshot save backup.db --endpoints {servers.Admin(0)}");
         await RestoreAsync(0, 1, 2);
         await StartAllAsync();
+        await servers.WaitForPublicationAsync();
         await servers.WriteAsync("later");
         (await servers.ReadAsync(2)).ShouldBe("later");
 

@@ -3,7 +3,10 @@ using Divvy.Rpc;
 using Divvy.Rpc.Etcd;
 using Divvy.Rpc.InProcess;
 using Divvy.Store.Disk;
+using Divvy.Store.Failpoints;
+using Divvy.Store.Peers;
 using Divvy.Store.Recovery;
+using Divvy.Store.Replication;
 using Divvy.Store.Snapshots;
 using Divvy.TestKit;
 using Divvy.TestKit.Stores;
@@ -37,6 +40,42 @@ public sealed class StoreRecoveryTests : IDisposable
         var lease = new LeaseTimeToLiveRequest { ID = 7, Keys = true };
         (await channel.UnaryAsync(EtcdMethods.LeaseTimeToLive, lease)).Keys.Single().ToStringUtf8().ShouldBe("b");
         (await channel.PutAsync("c", "4")).ShouldBe(5);
+    }
+
+    /// <summary>A peer that was restored again would take it for one that has never run, and be overwritten.</summary>
+    [Fact]
+    public async Task RestoredMember_ThatStillReplaysItsLog_DoesNotDescribeItsCluster()
+    {
+        await KeepAsync();
+        var url = new Uri($"http://127.0.0.1:{FreePort.Probe()}");
+        var options = Options(Target) with { InitialCluster = [new("test", [url.OriginalString])], Peers = new() { ListenUrls = [url] } };
+        StoreRecovery.Restore(Kept, options);
+        await using (var first = EmbeddedStore.Open(options))
+        {
+            await using var channel = first.Connect();
+            await channel.PutAsync("c", "4");
+            await channel.PutAsync("c", "5");
+        }
+
+        using var mayApply = new ManualResetEventSlim();
+        var isHeld = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var failpoints = new FailpointRegistry(FailpointEffects.Real with { Sleep = Hold });
+        failpoints.Define("beforeApplyOneEntryNormal").TrySet("1*sleep(1)");
+        var opening = Task.Run(() => EmbeddedStore.Open(options with { Failpoints = failpoints }));
+        await isHeld.Task.WaitAsync(Eventually.Patience);
+
+        var early = await Record.ExceptionAsync(() => ClusterInformation.AskAsync(url, null, default));
+
+        mayApply.Set();
+        await using var store = await opening;
+        early.ShouldBeOfType<PeerUnavailableException>().Message.ShouldContain("does not know its cluster yet");
+        await Eventually.HoldsAsync(async () => (await Record.ExceptionAsync(() => ClusterInformation.AskAsync(url, null, default))).ShouldBeNull());
+
+        void Hold(TimeSpan _)
+        {
+            isHeld.SetResult();
+            mayApply.Wait();
+        }
     }
 
     [Fact]

@@ -97,13 +97,15 @@ public sealed class ScaleTests(StoreFixture stores, ITestOutputHelper output) : 
     public async Task FirstAssignment_OfTenThousandShards_ReachesEveryInstance(StoreKind kind)
     {
         await using var cluster = new TestCluster(stores, kind);
-        await cluster.AddServerAsync(options => options with { SettleDelay = TimeSpan.FromMilliseconds(200) });
+        var mayLead = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await cluster.AddServerAsync(options => options, store => new HeldElection(store, mayLead.Task));
         await cluster.First.Server.EnsureNamespaceAsync(TestCluster.Space, new NamespaceConfig { Shards = Shards });
-        await cluster.First.Log.WaitForAsync("Became leader for shard distribution");
         var watch = Stopwatch.StartNew();
 
         var joined = await Task.WhenAll(Enumerable.Range(0, Instances).Select(number => cluster.JoinAsync($"i{number}")));
         output.WriteLine($"{kind}: {Instances} registered after {watch.ElapsedMilliseconds} ms");
+        (await cluster.UntilAsync(space => space.Instances.Count == Instances, "all instances")).Leader.ShouldBeNull();
+        mayLead.SetResult();
         await Task.WhenAll(joined.Select(instance => instance.UntilAsync(self => self.Active == Shards / Instances, "its share")));
         output.WriteLine($"{kind}: {Shards} shards active after {watch.ElapsedMilliseconds} ms");
 
@@ -147,6 +149,17 @@ public sealed class ScaleTests(StoreFixture stores, ITestOutputHelper output) : 
             await base.TxnAsync(EtcdTxn.If().Then(EtcdOp.Delete(cluster.Layout.Service(TestCluster.Space, new("only")))), cancellationToken);
             await cluster.UntilAsync(space => !space.Instances.ContainsKey(new("only")), "the end of its session");
             return result;
+        }
+    }
+
+    /// <summary>Keeps the server from becoming a controller, so that its first plan has all instances however slowly they join.</summary>
+    private sealed class HeldElection(IEtcdClient inner, Task mayLead) : DelegatingEtcdClient(inner)
+    {
+        public override async Task<TxnResult> TxnAsync(EtcdTxn txn, CancellationToken cancellationToken = default)
+        {
+            if (txn.ToRequest().Success.Any(one => one.RequestPut?.Key.ToStringUtf8().Contains("/leaders/", StringComparison.Ordinal) == true))
+                await mayLead.WaitAsync(cancellationToken);
+            return await base.TxnAsync(txn, cancellationToken);
         }
     }
 

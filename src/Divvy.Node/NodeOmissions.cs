@@ -16,6 +16,8 @@ internal static class NodeOmissions
             yield return Omissions.NoDataDirectory;
         else if (hasData && IsInMemory(options.DataDirectory!))
             yield return Omissions.DataInMemory;
+        if (hasData && settings.DiscoversPeers)
+            yield return Omissions.NoListOfPeers;
         if (settings.Admin is not null && string.IsNullOrWhiteSpace(options.Access.UsersFile))
             yield return Omissions.NoUsers;
         if (!options.Access.StrictRoles)

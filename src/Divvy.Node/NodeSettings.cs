@@ -73,6 +73,9 @@ internal sealed class NodeSettings
 
     public bool IsDevelopment { get; init; }
 
+    /// <summary>Its peers come from a source that can change, such as DNS.</summary>
+    public bool DiscoversPeers => discovery is not (null or StaticDiscovery);
+
     /// <summary>Every hosted namespace, the service's first; null: only that one.</summary>
     public IReadOnlyList<(string Name, NamespaceConfig Config)>? Namespaces { get; init; }
 

@@ -55,11 +55,24 @@ public sealed class CauseTests
         await PostAsync(restored, "one");
         IdsOf(restored).Count.ShouldBe(6);
 
-        async Task PostAsync(World world, string key)
-        {
-            (await Web.PostAsync(world.Cluster.Instances[0], $"{path}?key={key}", key)).ShouldStartWith("200");
-            await world.Cluster.WaitForEntitiesAsync();
-        }
+        Task PostAsync(World world, string key) => PostAndWaitAsync(world, path, key);
+    }
+
+    [Theory]
+    [InlineData("/request")]
+    [InlineData("/call")]
+    public async Task Effects_OfAUniqueKeyWhoseRecordIsLost_HaveTheirFormerIdentifiersAtAnyTime(string path)
+    {
+        await using var lost = await StartAsync(options => options.HasUniqueIdempotencyKeys = true);
+        await using var restored = await StartAsync(options => options.HasUniqueIdempotencyKeys = true);
+
+        await PostAndWaitAsync(lost, path, "one");
+        await restored.AdvanceAsync(TimeSpan.FromHours(5));
+        await PostAndWaitAsync(restored, path, "one");
+
+        IdsOf(restored).ShouldBe(IdsOf(lost));
+        await PostAndWaitAsync(restored, path, "another");
+        IdsOf(restored).Count.ShouldBe(4);
     }
 
     [Fact]
@@ -83,11 +96,18 @@ public sealed class CauseTests
 
     private static List<Guid> IdsOf(World world) => [.. world.Attempts.Select(attempt => attempt.Id).Distinct().Order()];
 
-    private static Task<World> StartAsync() => Web.StartAsync(
+    private static async Task PostAndWaitAsync(World world, string path, string key)
+    {
+        (await Web.PostAsync(world.Cluster.Instances[0], $"{path}?key={key}", key)).ShouldStartWith("200");
+        await world.Cluster.WaitForEntitiesAsync();
+    }
+
+    private static Task<World> StartAsync(Action<EntityOptions>? options = null) => Web.StartAsync(
         app =>
         {
             app.MapPost("/request", (EntityClient entities) => entities.Get<Relay>($"{entities.NewId()}").FollowAsync(["send"])).WithIdempotencyKey();
             app.MapPost("/call", (string key, EntityClient entities) => entities.Get<Relay>("r").WithIdempotencyKey(key).FollowAsync(["send"]));
         },
+        options,
         more: services => services.AddEntity<Relay>());
 }

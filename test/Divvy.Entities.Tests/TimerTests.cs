@@ -88,6 +88,37 @@ public sealed class TimerTests
         (await world.ValuesAsync("k", ValueKind.Timer)).Count.ShouldBe(timers);
     }
 
+    [Theory]
+    [InlineData(false, 4)]
+    [InlineData(true, 1)]
+    public async Task RecurringTimer_OfADroppedMethod_ContinuesWithItsRetry_UnlessItWasSetAgain(bool isSetAgain, int ticks)
+    {
+        await using var world = await World.StartAsync(
+            1, options => options.MaxAttempts = 1, more: services => services.AddShardStore(World.Space, store => store.Drop("Probe.Gone")));
+        await world["k"].EveryAsync("tick", Hour, MissedOccurrences.FireAll);
+        var (name, stored) = (await world.ValuesAsync("k", ValueKind.Timer)).Single();
+        var timer = StoredTimer.Parser.ParseFrom(stored.Bytes);
+        var method = timer.Message.Invocation.Method;
+        timer.Message.Invocation.Method = "Gone";
+        await world.WriteAsync("k", ValueNames.Of(nameof(Probe), ValueKind.Timer, name), StoredValue.Due(timer.ToByteArray(), stored.TimeMs));
+        await world.AdvanceAsync(3 * Hour);
+
+        await world.RetryParkedAsync("k", nameof(Probe));
+        (await world.ValuesAsync("k", ValueKind.Timer)).ShouldBeEmpty();
+        // As after a rollback, the method exists again.
+        var (id, value) = (await world.ValuesAsync("k", ValueKind.Parked)).Single();
+        var parked = Parked.Parser.ParseFrom(value.Bytes);
+        parked.Message.Invocation.Method = method;
+        await world.WriteAsync("k", ValueNames.Of(nameof(Probe), ValueKind.Parked, id), new(parked.ToByteArray(), 0));
+        if (isSetAgain)
+            await world["k"].InAsync("tick", 10 * Hour, "later");
+        await world.RetryParkedAsync("k", nameof(Probe));
+        await world.AdvanceAsync(Hour);
+
+        parked.Origin.ShouldEndWith("and later");
+        (await world["k"].ItemsAsync()).ShouldBe(Enumerable.Repeat("tick", ticks));
+    }
+
     [Fact]
     public async Task RecurringTimer_ThatKeepsFailing_IsParkedAndGoesOn()
     {

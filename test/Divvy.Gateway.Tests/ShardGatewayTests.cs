@@ -73,7 +73,8 @@ public sealed class ShardGatewayTests
     {
         static void Configure(ShardGatewayOptions options) =>
             (options.Cache, options.CacheTtl) = (CacheMode.On, TimeSpan.FromMinutes(1));
-        await using var cluster = await ValueCluster.StartAsync(configure: Configure);
+        // Neither a move nor a slow renewal can end a lease, so only the writes do.
+        await using var cluster = await ValueCluster.StartAsync(instances: 1, configure: Configure, gatewayTime: new ManualTimeProvider());
         using var straight = new HttpClient { BaseAddress = new Uri(cluster.Instances[0].Urls.Single()) };
         HttpClient[] writers = [cluster.Http, await cluster.AddGatewayAsync(Configure), straight];
         for (var i = 0; i < 60; i++)

@@ -111,6 +111,22 @@ public sealed class ShardNodeTests : IAsyncLifetime
     }
 
     [Fact, Trait("Category", "Slow")]
+    public async Task DiscoveredNode_ThatStopsWithoutItsVote_NamesTheLastVoter()
+    {
+        int[] ports = [FreePort.Probe(), FreePort.Probe()];
+        await File.WriteAllLinesAsync(folder.File("peers"), ports.Select(port => $"127.0.0.1:{port}"));
+        WebApplication[] nodes = [.. ports.Select((port, index) => Node($"n{index}", port, $"Peers=file:{folder.File("peers")}", "BootstrapExpect=2"))];
+        using var log = new CollectedLog(LogLevel.Warning);
+        nodes[0].Services.GetRequiredService<ILoggerFactory>().AddProvider(log);
+        await Task.WhenAll(nodes.Select(node => node.StartAsync())).Within("the start");
+        await Eventually.Until(() => nodes.All(node => NodeOf(node).Members.Count(member => member.IsVoter) == 2), "two voters");
+
+        await nodes[0].StopAsync();
+
+        log.Text.ShouldContain("only n1 has the writes from now on");
+    }
+
+    [Fact, Trait("Category", "Slow")]
     public async Task Clone_OfARunningNode_IsRejectedWithBothAddresses()
     {
         var (port, clonePort) = (FreePort.Probe(), FreePort.Probe());

@@ -155,6 +155,8 @@ internal sealed class EntityModel(Evidence evidence, string key)
         if (run.Role != Role.Timer || run.Job.Timer != name || evidence.Work.GetValueOrDefault(run.Job.Work) is not { } timer)
             return false;
         var hasEnded = (timer.CancelledBy is { } canceller && canceller != run) || (timer.IsRemoved && !timer.Op.IsRecurring());
+        if (timer.MayNotHaveBeenParked(run) && current.Timers.FiresAfter(name, run))
+            return true;
         // docs/operate/upgrades.md: version 0.4.0 takes a replaced timer for one that is still set.
         return hasEnded || (timer.WasDueWhenReplaced(run) && !run.Start.IsOfFormerRelease);
     }

@@ -43,6 +43,10 @@ internal sealed class TimersModel(Evidence evidence)
         }
     }
 
+    /// <summary>Whether the timer that has a name has an occurrence that became due after a run. That run has then not replaced it.</summary>
+    public bool FiresAfter(string name, Run run) =>
+        set.GetValueOrDefault(name)?.Attempts.Exists(attempt => attempt.Id > run.Id && attempt.Start.DueAt > run.EndedByClock) == true;
+
     public void Renew(string name, Run run) => set.GetValueOrDefault(name)?.RenewedBy.Add(run);
 
     public void Cancel(string name, Run run)

@@ -1,5 +1,6 @@
 using Divvy.Cli.Admin;
 using Divvy.Commands.Output;
+using Divvy.Coordination.Admin;
 using Divvy.StorageFormats.Shapes;
 
 namespace Divvy.Cli.Values;
@@ -45,6 +46,19 @@ internal sealed class ShapeTransfer(AdminCall call, TransferRun run)
         {
             await ReplaceAsync(exported, cancel);
         }
+    }
+
+    /// <summary>Has all entities number their next events above those of any earlier cluster, if the file becomes the
+    /// whole namespace. An entity that the file lacks would otherwise begin at 1 again, and a subscriber that resumes
+    /// with an earlier number would skip events.</summary>
+    public async Task RaiseEventsAsync(bool replacesAll, CancellationToken cancel)
+    {
+        var target = await run.RetryAsync(() => client.GetShapesAsync(cancel), cancel);
+        if (target is not { Sessions: [_, ..] } || (!replacesAll && await FindValueAsync(cancel) is not null))
+            return;
+        var record = ShapeImport.Detach(Unpack(target.Record));
+        record.EventFloor = (DateTimeOffset.UtcNow - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
+        await TryImportAsync(record, isEmpty: false, cancel);
     }
 
     private static string OtherRemedy(ShapeRecord exported) => ShapeImport.FindRenumbered(exported) is null
@@ -96,19 +110,26 @@ internal sealed class ShapeTransfer(AdminCall call, TransferRun run)
 
     private async Task RequireEmptyAsync(CancellationToken cancel)
     {
+        if (await FindValueAsync(cancel) is not { } found)
+            return;
+        throw Rejected(
+            $"{call.Namespace} already has values, such as those of key '{found.Key}'. Other versions have written"
+                + " them than those of the file, or with other numbers for an enum, so one of the two could be"
+                + " misread. Import into a namespace without values");
+    }
+
+    /// <summary>A stored value of the application; null: the namespace has none.</summary>
+    private async Task<ValueView?> FindValueAsync(CancellationToken cancel)
+    {
         string? from = null;
         do
         {
             var page = await run.RetryAsync(() => client.ExportAsync(from, cancel), cancel);
             if (page.Values.FirstOrDefault(value => ShapeImport.MayHaveShape(value.Name, value.Bytes)) is { } found)
-            {
-                throw Rejected(
-                    $"{call.Namespace} already has values, such as those of key '{found.Key}'. Other versions have"
-                        + " written them than those of the file, or with other numbers for an enum, so one of the two"
-                        + " could be misread. Import into a namespace without values");
-            }
+                return found;
             from = page.Next;
         }
         while (from is not null);
+        return null;
     }
 }

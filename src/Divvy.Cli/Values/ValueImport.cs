@@ -96,7 +96,10 @@ internal sealed class ValueImport(AdminCall call, TransferRun run)
     {
         var entities = new EntityReplacement(writes, file, options.Scope);
         await entities.CheckAsync(cancel);
-        await new ShapeTransfer(call, run).PrepareAsync(file.Shapes, options.IsAsStored, cancel);
+        var shapes = new ShapeTransfer(call, run);
+        await shapes.PrepareAsync(file.Shapes, options.IsAsStored, cancel);
+        if (file.MayHaveEntities)
+            await shapes.RaiseEventsAsync(options.Scope is ImportScope.Replace, cancel);
         await new CollectionReplacement(writes, file).PrepareAsync(cancel);
         await entities.DeleteLeftoversAsync(cancel);
         deleted = entities.Deleted;

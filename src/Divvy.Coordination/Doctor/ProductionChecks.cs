@@ -111,6 +111,16 @@ internal static class ProductionChecks
 
         foreach (var (space, _) in facts.Namespaces.Where(one => one.Facts.Takers < 2))
             yield return new(CheckResult.Problem, $"namespace {space.Name}", "It has no second instance.", Advice);
+        var instances = facts.States.SelectMany(state => state.Omissions);
+        var unlisted = instances.Where(one => one.Omissions?.Contains(Omissions.NoListOfPeers) == true);
+        if (Join(unlisted.Select(one => one.Instance)) is not "" and var names)
+        {
+            yield return new(
+                CheckResult.Note,
+                names,
+                "Its peers are not a fixed list. If all nodes stop one by one, the restart needs the last one's disk.",
+                "Stop them together, or list them in Peers: docs/operate/nodes.md#stopping-and-scaling-down.");
+        }
     }
 
     private static IEnumerable<CheckResult> Backup(DoctorFacts facts)

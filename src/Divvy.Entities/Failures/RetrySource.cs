@@ -34,6 +34,8 @@ internal sealed class RetrySource(string id, Invocation? loaded) : WorkSource
 
     protected override string TimeZone => parked.TimeZone;
 
+    protected override StoredTimer? ParkedTimer => parked.Timer;
+
     protected override (string Id, string Origin) ParkedAs => (id, parked.Origin);
 
     public override EntityReply? Begin(EntityTurn turn, scoped in ShardView view)
@@ -47,6 +49,7 @@ internal sealed class RetrySource(string id, Invocation? loaded) : WorkSource
         }
 
         parked = Parked.Parser.ParseFrom(stored.Bytes);
+        ContinueTimer(turn, view);
         return parked.Message.Effect is null ? null : Restart(turn, parked.Message);
     }
 
@@ -70,6 +73,19 @@ internal sealed class RetrySource(string id, Invocation? loaded) : WorkSource
     private static bool IsCancelled(EntityTurn turn, scoped in ShardView view, StoredValue stored) =>
         view.Ahead(turn.KeyOf(ValueKind.Cleanup)) is { } cleanup
         && Cleanup.Parser.ParseFrom(cleanup.Bytes).Cancels(Parked.Parser.ParseFrom(stored.Bytes));
+
+    /// <summary>Sets a timer that was parked whole, unless its name has been set since. It comes before the method,
+    /// which may cancel or replace it, and a failure discards it.</summary>
+    private void ContinueTimer(EntityTurn turn, scoped in ShardView view)
+    {
+        if (parked is not { Timer: not null, IsTimerGone: false } || Identity.TimerName is not { } name)
+            return;
+        if (view.Ahead(turn.KeyOf(ValueKind.Timer, name)) is not null)
+            return;
+        var timer = parked.Timer.Clone();
+        timer.Message.Invocation = parked.Message.Invocation;
+        turn.Changes.SetTimer(name, timer, TimerPolicy.DueOf(timer));
+    }
 
     /// <summary>An effect runs outside of turns, so it is stored again. It keeps its identifier, and gets one attempt.
     /// </summary>

@@ -13,6 +13,9 @@ internal readonly record struct WorkTransition(WorkStep Step, Message Message, l
     /// <summary>The delay of work that has failed for good, and finds no room to be parked.</summary>
     private const long NoRoomDelayMs = 60_000;
 
+    /// <summary>The delay of work that the owner's version cannot run, while another version is running.</summary>
+    private const long RolloutDelayMs = 5_000;
+
     private static readonly EntityReply cancellation =
         new(EntityReply.Failed(Outcome.MethodFailed, "The entity has cancelled the effect.")) { MayHaveRun = true };
 
@@ -26,9 +29,12 @@ internal readonly record struct WorkTransition(WorkStep Step, Message Message, l
     {
         if (reply?.IsDone == true)
             return AfterSuccess(state, work, reply, context);
+        // The sender of a message stores the attempt, so the reply must tell it.
+        if (reply is { IsOfVersion: true, IsFinal: false })
+            reply.AwaitsRollout = context.IsRollingOut;
         var failed = reply is null ? work : FailedAttempts.Add(work, reply, context.NowMs);
         var failure = reply ?? cancellation;
-        var delayMs = policy.DelayMs(work, failure, context);
+        var delayMs = failure.AwaitsRollout ? RolloutDelayMs : policy.DelayMs(work, failure, context);
         var input = InputOf(state.Kind, failure, mayRetry: delayMs is not null);
         var step = WorkMachine.Next(state, input);
         if (step == WorkStep.HandleFailure)

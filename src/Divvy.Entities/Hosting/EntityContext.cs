@@ -55,7 +55,8 @@ internal sealed class EntityContext
     /// identifier.</summary>
     public required Func<string?> Cluster { get; init; }
 
-    /// <summary>Returns the number above which events are numbered since the last restore; 0: there was none.</summary>
+    /// <summary>Returns the number above which events are numbered since the last restore or import of the whole
+    /// namespace; 0: there was none.</summary>
     public Func<long> EventFloor { get; init; } = static () => 0;
 
     public required CrashGuard Guard { get; init; }
@@ -89,6 +90,9 @@ internal sealed class EntityContext
 
     /// <summary>Reads and writes arguments, results, events and exceptions in their stored form.</summary>
     public ShapeCodec Serializer => Transport.Shapes.Hosted?.Calls ?? Transport.Shapes.Unbound;
+
+    /// <summary>Whether instances with different shapes serve the namespace.</summary>
+    public bool IsRollingOut => Transport.Shapes.Hosted?.Record?.Running.Count() > 1;
 
     /// <summary>The size limit of a message's arguments. What is stored must also be deliverable, and parkable.
     /// </summary>

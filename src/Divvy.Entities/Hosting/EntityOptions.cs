@@ -34,6 +34,11 @@ public sealed class EntityOptions
     /// <summary>How long an idempotency key is remembered. At most 30 days. Default: one hour.</summary>
     public TimeSpan IdempotencyRetention { get; set; } = TimeSpan.FromHours(1);
 
+    /// <summary>Whether clients never use an idempotency key for a second operation, as with random UUIDs. A repeat
+    /// then has the same identifiers at any time, even if a restore has lost its record. A second operation with the
+    /// same key would have them too, so a provider would ignore its effects. Default: false.</summary>
+    public bool HasUniqueIdempotencyKeys { get; set; }
+
     /// <summary>The space for the idempotency keys of HTTP requests and of calls, in bytes for the whole namespace.
     /// Beyond it, a new key is rejected with status 429. Default: 0, which means up to half of the space for values,
     /// or no limit for values that are loaded on demand from a database.</summary>

@@ -207,7 +207,8 @@ public static class EntityServiceCollectionExtensions
             HasSession = () => host.HasSession,
             Guard = host.Guard,
             Cluster = () => host.Cluster,
-            EventFloor = () => Math.Max(host.EventFloor, shards.Client.Guard?.EventFloor ?? 0),
+            EventFloor = () => Math.Max(
+                Math.Max(host.EventFloor, shards.Client.Guard?.EventFloor ?? 0), shards.Shapes.Record?.EventFloor ?? 0),
             Log = LoggerOf(provider),
             MaxRecordBytes = RecordBudget.LimitOf(options, shards.Options, shards.Client.IsDatabase, heapBytes),
         };

@@ -61,7 +61,8 @@ internal sealed class KeySeed(EntityTurn turn, EntityRequest request, Once once,
     {
         if (!once.Cause.IsEmpty)
             return Causes.ToSeed(once.Cause);
-        return Causes.ToSeed(Causes.OfKey(once.Name, turn.Context.NowMs, turn.Context.Options.IdempotencyRetention));
+        var options = turn.Context.Options;
+        return Causes.ToSeed(Causes.OfKey(once.Name, turn.Context.NowMs, options.IdempotencyRetention, options));
     }
 
     /// <summary>Records whose journal the key has, so that a call with other arguments cannot continue it. The seed can

@@ -105,7 +105,7 @@ internal sealed class RequestRecords(EntityContext context, OpenShard shard, Sha
         if (record.Creator == 0)
             return record;
         var key = $"{context.Transport.Namespace}/{change.Key}/{record.Fingerprint.ToBase64()}";
-        record.Id = Causes.OfKey(key, change.NowMs, change.Retention);
+        record.Id = Causes.OfKey(key, change.NowMs, change.Retention, context.Options);
         return record;
     }
 

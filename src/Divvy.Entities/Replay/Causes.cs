@@ -40,6 +40,10 @@ internal sealed class Causes
         return Of($"{periodMs}/{nowMs / periodMs}/{key}");
     }
 
+    /// <summary>The same for an application that can have declared that no key is used again.</summary>
+    public static ByteString OfKey(string key, long nowMs, TimeSpan retention, EntityOptions options) =>
+        options.HasUniqueIdempotencyKeys ? Of($"unique/{key}") : OfKey(key, nowMs, retention);
+
     /// <summary>A number from a cause, which is never 0.</summary>
     public static long ToSeed(ByteString cause) =>
         BinaryPrimitives.ReadInt64LittleEndian(ValueNames.Digest(cause.Span)) | 1;

@@ -56,6 +56,9 @@ internal abstract class WorkSource : ITurnSource
 
     protected virtual string TimeZone => "";
 
+    /// <inheritdoc cref="Parked.Timer"/>
+    protected virtual StoredTimer? ParkedTimer => null;
+
     /// <summary>How operators see the work if it is parked.</summary>
     protected abstract (string Id, string Origin) ParkedAs { get; }
 
@@ -150,6 +153,7 @@ internal abstract class WorkSource : ITurnSource
             Sender = State.HasFailureHandler ? SenderOf(turn) : null,
             TimeZone = TimeZone,
             IsTimerGone = IsTimerGone,
+            Timer = ParkedTimer,
         };
         // Such an occurrence outlives a deletion, and must not bring its entity back.
         if (isHalfDone && State.Kind == WorkKind.Timer)

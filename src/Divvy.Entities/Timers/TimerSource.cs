@@ -13,6 +13,7 @@ internal sealed class TimerSource(string name, StoredTimer? known = null) : Work
 {
     private readonly bool isEnded = known is not null;
     private StoredTimer timer = known!;
+    private StoredTimer? parkedTimer;
 
     public string Name => name;
 
@@ -39,8 +40,12 @@ internal sealed class TimerSource(string name, StoredTimer? known = null) : Work
 
     protected override string TimeZone => timer.Schedule?.TimeZone ?? "";
 
-    protected override (string Id, string Origin) ParkedAs =>
-        (Parked.IdOf(Identity.Id), timer.Schedule is null ? $"timer {name}" : $"timer {name}, due {DueAt:u}");
+    protected override StoredTimer? ParkedTimer => parkedTimer;
+
+    protected override (string Id, string Origin) ParkedAs => (Parked.IdOf(Identity.Id), $"timer {name}{Occurrences}");
+
+    private string Occurrences =>
+        timer.Schedule is null ? "" : $", due {DueAt:u}{(parkedTimer is null ? "" : " and later")}";
 
     /// <summary>The occurrence was due when its timer was replaced.</summary>
     private bool IsReplaced => timer.Successor is not null;
@@ -132,9 +137,18 @@ internal sealed class TimerSource(string name, StoredTimer? known = null) : Work
     protected override void Remove(EntityTurn turn, EntityReply reply)
     {
         if (reply.Outcome == Outcome.UnknownMethod && IsDropped(turn) && !IsReplaced)
-            turn.Changes.Delete(ValueKind.Timer, name);
+            ParkWhole(turn);
         else if (!reply.IsDone)
             Advance(turn, turn.Context.Now);
+    }
+
+    /// <summary>Keeps the schedule with the parked occurrence, so that a retry after a rollback continues it. A job is
+    /// set again by its declaration.</summary>
+    private void ParkWhole(EntityTurn turn)
+    {
+        turn.Changes.Delete(ValueKind.Timer, name);
+        parkedTimer = timer.IsJob ? null : TimerPolicy.Advance(timer, TimerPolicy.DueOf(timer));
+        parkedTimer?.Message.Invocation = null;
     }
 
     /// <summary>Whether its method was removed on purpose, so that every later occurrence would fail too.</summary>

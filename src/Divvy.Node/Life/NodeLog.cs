@@ -55,6 +55,12 @@ internal static partial class NodeLog
         + " runs. To scale down instead, start it again and stop it with LeaveOnStop, or shorten Peers on the others")]
     public static partial void EndsQuorum(this ILogger logger, string node);
 
+    [LoggerMessage(
+        LogLevel.Warning,
+        "Node {Node} stops without a vote, so only {Voter} has the writes from now on, and the cluster cannot restart"
+        + " without it. Nodes with the same fixed list in Peers keep three voters")]
+    public static partial void LeavesOneVoter(this ILogger logger, string node, string voter);
+
     [LoggerMessage(LogLevel.Warning, "Node {Node} stays a member and keeps its data: the others cannot do without it")]
     public static partial void Stays(this ILogger logger, string node);
 

@@ -113,12 +113,22 @@ internal sealed class NodeLoop
             await Task.Delay(lookEvery, world.Time);
         }
 
+        if (!leaves)
+            WarnOfSingleVoter();
         var isLast = server?.Members.Count == 1 && greeter.Memberless.Find(card => card.Via is not null).Count == 0;
         var lease = identity.Record.Lease;
         await stopping.CancelSafelyAsync();
         await Running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (isLast && leases is not null && lease is not null)
             await leases.ReleaseAsync(lease);
+    }
+
+    /// <summary>Without a disk, a restart needs no voter. Nodes without settings share one disk.</summary>
+    private void WarnOfSingleVoter()
+    {
+        var voters = server?.Members.Where(member => member.IsVoter).ToList();
+        if (config is { Database: null, Home: null } && voters is [var only] && only.Id != identity.Card.Id)
+            world.Logger.LeavesOneVoter(config.Name, only.Name);
     }
 
     private async Task RunAsync()

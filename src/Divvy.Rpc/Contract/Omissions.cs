@@ -10,6 +10,7 @@ internal static class Omissions
     public const string NoSecret = "no-secret";
     public const string NoDataDirectory = "no-data-directory";
     public const string DataInMemory = "data-in-memory";
+    public const string NoListOfPeers = "no-list-of-peers";
     public const string NoDurability = "no-durability";
     public const string NoUsers = "no-users";
     public const string LooseRoles = "loose-roles";

@@ -16,6 +16,7 @@ internal static class ShapeImport
         var detached = record.Clone();
         detached.Sessions.Clear();
         detached.OlderReleaseUntilMs = 0;
+        detached.EventFloor = 0;
         var writesMarks = record.Sessions.All(one => one.WritesMarks);
         foreach (var version in record.Running)
         {
@@ -23,6 +24,14 @@ internal static class ShapeImport
                 new AdmittedSession { Session = NoSession, Version = version, WritesMarks = writesMarks });
         }
         return detached;
+    }
+
+    /// <summary>Gives a record the floor of events that the target or the import has.</summary>
+    /// <returns>The same record if it needs no change.</returns>
+    public static ShapeRecord KeepEventFloor(ShapeRecord record, ShapeRecord target, ShapeRecord exported)
+    {
+        var floor = Math.Max(target.EventFloor, exported.EventFloor);
+        return record.EventFloor == floor ? record : new(record) { EventFloor = floor };
     }
 
     /// <summary>A type whose values only the record explains, because it has a mark, or is an enum that is stored with

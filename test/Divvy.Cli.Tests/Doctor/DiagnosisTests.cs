@@ -3,6 +3,7 @@ using Divvy.Coordination.Doctor;
 using Divvy.Coordination.Safety;
 using Divvy.Core.Keys;
 using Divvy.Ownership.Layout;
+using Divvy.Rpc;
 using Divvy.Store.Metrics;
 
 namespace Divvy.Cli.Tests.Doctor;
@@ -37,6 +38,18 @@ public sealed class DiagnosisTests
         var store = new StoreFacts { Members = members, Absent = [.. members.Take(absent).Select(member => member.Name)] };
 
         ProductionChecks.Of(new(store)).Single(result => result.Check == "redundancy").Status.ShouldBe(expected);
+    }
+
+    [Fact]
+    public void Redundancy_OfNodesWithoutAListOfPeers_HasANote()
+    {
+        var members = Enumerable.Range(0, 3).Select(n => new MemberInfo((ulong)n, $"n{n}", [], [], false));
+        var state = new StateFacts("game", null!, new(null!, [], null), default) { Omissions = [("n1", [Omissions.NoListOfPeers]), ("n2", [])] };
+
+        var results = ProductionChecks.Of(new(new StoreFacts { Members = [.. members] }) { States = [state] });
+
+        var note = results.Single(result => result.Check == "redundancy");
+        (note.Status, note.Where).ShouldBe(("note", "n1"));
     }
 
     [Theory]

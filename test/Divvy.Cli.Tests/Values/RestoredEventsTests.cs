@@ -41,6 +41,30 @@ public sealed class RestoredEventsTests
     }
 
     [Fact]
+    public async Task Import_IntoANewCluster_GivesAGapToTheSubscribersOfAnEntityThatItLacks()
+    {
+        await using var source = await ValueCluster.StartAsync("--shards 1");
+        await using var target = await ValueCluster.StartAsync("--shards 2");
+        source.ConfigureServices = services => services.AddEntity<Ticker>();
+        target.ConfigureServices = source.ConfigureServices;
+        await TickAsync(TickerOf(await source.AddInstanceAsync("a"), "older"), 1);
+        var lines = await source.ExportAsync();
+        var instance = await target.AddInstanceAsync("b");
+        var younger = TickerOf(instance, "younger");
+
+        await target.ImportAsync(lines);
+        await TickAsync(younger, 4);
+
+        // This subscriber has got two events in the former cluster, after the export.
+        var gap = await ReadGapAsync(younger.ReadEventsAsync(after: 2));
+        (await ReadAsync(younger, gap, 4)).ShouldBe([1, 2, 3, 4]);
+        (await ReadAsync(younger, 0, 4)).ShouldBe([1, 2, 3, 4]);
+        var position = await younger.PositionAsync();
+        await target.ImportAsync(lines);
+        (await younger.PositionAsync()).ShouldBe(position);
+    }
+
+    [Fact]
     public async Task StoreRestore_TwiceFromOneSnapshot_GivesEverySubscriberAGap()
     {
         await using var cluster = new RestorableCluster();

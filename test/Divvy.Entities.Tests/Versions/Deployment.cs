@@ -50,9 +50,25 @@ internal sealed class Deployment(CompiledVersion first) : IAsyncDisposable
     /// <summary>Replaces the only instance without load, so the versions can be those of another application.</summary>
     public async Task ReplaceAsync(CompiledVersion version)
     {
-        next = version;
-        await Cluster.AddInstanceAsync();
+        await AddWithoutLoadAsync(version);
         await Cluster.Instances[0].DrainAsync();
+    }
+
+    public Task AddWithoutLoadAsync(CompiledVersion version)
+    {
+        next = version;
+        return Cluster.AddInstanceAsync();
+    }
+
+    /// <summary>Lets half a minute pass for each step.</summary>
+    public async Task AdvanceAsync(int steps)
+    {
+        for (; steps > 0; steps--)
+        {
+            await Cluster.WaitForEntitiesAsync();
+            clock.Advance(step);
+        }
+        await Cluster.WaitForEntitiesAsync();
     }
 
     /// <summary>Returns the cause.</summary>
@@ -72,12 +88,7 @@ internal sealed class Deployment(CompiledVersion first) : IAsyncDisposable
     /// <summary>Lets all stored work run, and checks every place of every key.</summary>
     public async Task VerifyAsync()
     {
-        for (var steps = 0; steps < 2; steps++)
-        {
-            await Cluster.WaitForEntitiesAsync();
-            clock.Advance(step);
-        }
-        await Cluster.WaitForEntitiesAsync();
+        await AdvanceAsync(steps: 2);
         await Task.WhenAll(Enumerable.Range(0, keys).Select(key => CheckAsync(Cluster.Instances[^1], key, [.. places, .. work])));
     }
 

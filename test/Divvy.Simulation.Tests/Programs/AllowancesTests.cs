@@ -10,10 +10,12 @@ namespace Divvy.Simulation.Tests.Programs;
 /// <summary>An allowance excuses only what its reason explains. Each test writes a history with that reason, and one without.</summary>
 public sealed class AllowancesTests
 {
-    [Fact]
-    public void Allowances_Each_BeginsWithItsJustification()
+    [Theory]
+    [InlineData("Allowances.cs")]
+    [InlineData("Allowances.Work.cs")]
+    public void Allowances_Each_BeginsWithItsJustification(string file)
     {
-        var lines = File.ReadAllLines(Checkout.Find("sim/Divvy.Programs/Model/Allowances.cs")).ToList();
+        var lines = File.ReadAllLines(Checkout.Find($"sim/Divvy.Programs/Model/{file}")).ToList();
         var rules = File.ReadAllText(Checkout.Find("docs/design/entities.md")) + File.ReadAllText(Checkout.Find("docs/design/database.md"));
         var members = lines.Index().Where(line => line.Item.StartsWith("    p", StringComparison.Ordinal) && !line.Item.Contains(" Regex "));
 

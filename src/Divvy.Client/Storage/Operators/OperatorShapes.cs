@@ -47,7 +47,7 @@ internal sealed class OperatorShapes(ShardHost host, OpenShards shards)
         if (verdict.Rejection is { } causes)
             return Failed(OperatorOutcome.Rejected, $"{causes} {ShapeAdvice.Of(host.Namespace, causes)}");
         // The requests whose records an export of 0.4.0 has can still be repeated.
-        var record = seen.NoteVersion4(verdict.Record, exported);
+        var record = ShapeImport.KeepEventFloor(seen.NoteVersion4(verdict.Record, exported), target, exported);
         if (ReferenceEquals(record, target) || (verdict.NeedsEmptyTarget && !order.IsEmpty))
             return new() { Outcome = OperatorOutcome.Done, NeedsEmptyNamespace = verdict.NeedsEmptyTarget };
         var packed = record.Pack();

@@ -72,7 +72,7 @@ internal sealed class LeaseDecision(LeaseSettings settings, LeaseTableView view,
         if (seen.FreeSince is not { } free)
             return false;
         // Others would see the child only at their next reading. If it is meant for one of them, that one asks for it.
-        if (seen is { IsOwnChild: true, Row.Counter: 0 } && settings.MaxLeases == int.MaxValue)
+        if (seen is { IsOwnChild: true, HasChanged: false, Row.Holder: null } && settings.MaxLeases == int.MaxValue)
             return true;
         var settled = now - view.LastJoin >= settings.FreeSettleTime || now - free >= settings.FreeSettleTime * 2;
         return settled && now - free >= settings.FallbackAfter * Rank(target);

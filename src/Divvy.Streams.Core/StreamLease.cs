@@ -54,8 +54,9 @@ public sealed record StreamLease(string Key)
     /// <summary>The worker that processes the shard now, as opposed to the one that is to have it next.</summary>
     public string? Holder => YieldingOwner ?? Owner;
 
-    /// <summary>The time that <see cref="Checkpoint.Latest"/> stands for, in Unix milliseconds by the service's clock.
-    /// Every holder starts there, so none skips what arrived before it. Null: the row does not record it.</summary>
+    /// <summary>The time that <see cref="Checkpoint.Latest"/> or <see cref="Checkpoint.AtTimestamp"/> stands for, in
+    /// Unix milliseconds. Every holder starts there, so none skips what arrived before it. Null: the row does not
+    /// record it.</summary>
     internal long? LatestMs { get; init; }
 
     /// <summary>The ARN of the stream that a lease with a plain key belongs to, or its name if the service did not
@@ -65,9 +66,6 @@ public sealed record StreamLease(string Key)
     /// <summary>What a lease table's row says about recent crashes. Null: there were none.</summary>
     internal string? CrashEvidence { get; init; }
 
-    /// <summary>Whether each holder would still start at the record that is then the newest.</summary>
-    internal bool NeedsLatestTime => Checkpoint == Checkpoint.Latest && LatestMs is null;
-
     /// <summary>Returns the lease with a new checkpoint. An announcement stays until a checkpoint reaches it.</summary>
     internal StreamLease WithCheckpoint(Checkpoint checkpoint)
     {
@@ -76,7 +74,4 @@ public sealed record StreamLease(string Key)
             ? next
             : next with { PendingCheckpoint = null, PendingState = [] };
     }
-
-    /// <summary>Returns the lease with this <see cref="LatestMs"/>, if it needs one.</summary>
-    internal StreamLease WithLatestTime(long timeMs) => NeedsLatestTime ? this with { LatestMs = timeMs } : this;
 }

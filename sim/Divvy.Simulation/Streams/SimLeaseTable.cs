@@ -44,7 +44,7 @@ internal sealed class SimLeaseTable(SimLeaseService service, SimProcess process)
         }
     }
 
-    public Task CreateAsync(StreamLease lease, CancellationToken cancellationToken) =>
+    public Task<bool> CreateAsync(StreamLease lease, CancellationToken cancellationToken) =>
         CallAsync(() => service.Create(lease), cancellationToken);
 
     public Task<bool> ReplaceAsync(StreamLease present, StreamLease next, CancellationToken cancellationToken) =>

@@ -31,6 +31,12 @@ internal static partial class ConsumerLog
     public static partial void ShardEnded(this ILogger logger, string shard, string stream);
 
     [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "Shard {Shard} of stream {Stream} ends before its last records are checkpointed, and they are not"
+            + " delivered again. Store what the processor has buffered in ShardEndedAsync, and checkpoint it")]
+    public static partial void EndsBeforeCheckpoint(this ILogger logger, string shard, string stream);
+
+    [LoggerMessage(
         Level = LogLevel.Debug, Message = "Reading shard {Shard} of stream {Stream} failed, attempt {Attempt}")]
     public static partial void ReadFailed(
         this ILogger logger, Exception failure, string shard, string stream, int attempt);

@@ -337,10 +337,17 @@ internal sealed class ShardConsumer
         lastFailure = failure;
         logger.ProcessFailed(failure, count, term.Shard, term.Stream, machine.Attempt);
         var storeFailed = checkpointer.TakeStoreFailure();
-        var exhausted = machine.Failed(
-            (failure as RecordFailedException)?.Record, checkpointer.Written, countsAsAttempt: !storeFailed);
-        if (storeFailed && machine.StoreFailures > 0 && machine.StoreFailures % StoreFailuresPerReport == 0)
-            reports.Report(ReportKind.ProcessorFailed, "its checkpoint cannot be stored; retrying", failure: failure);
+        var culprit = (failure as RecordFailedException)?.Record;
+        var isOfEarlierCall = culprit is not null && machine.IsCompleted(culprit);
+        var isOwnFault = !storeFailed && !isOfEarlierCall;
+        var exhausted = machine.Failed(culprit, checkpointer.Written, countsAsAttempt: isOwnFault);
+        if (!isOwnFault && machine.StoreFailures > 0 && machine.StoreFailures % StoreFailuresPerReport == 0)
+        {
+            var cause = storeFailed
+                ? "its checkpoint cannot be stored; retrying"
+                : "the processor blames a record of an earlier batch, which it must skip itself; retrying";
+            reports.Report(ReportKind.ProcessorFailed, cause, failure: failure);
+        }
         if (exhausted is null)
             return;
         switch (options.Poison.Action)
@@ -395,8 +402,11 @@ internal sealed class ShardConsumer
         var told = await CallAsync(
             nameof(IRecordProcessor.ShardEndedAsync), token => processor!.ShardEndedAsync(checkpointer, token))
             .ConfigureAwait(false);
-        if (told)
-            machine.EndTold();
+        if (!told)
+            return;
+        machine.EndTold();
+        if (options.AutoCheckpoint is null && !machine.IsCoveredBy(checkpointer.Written))
+            logger.EndsBeforeCheckpoint(term.Shard, term.Stream);
     }
 
     private async Task FinishAsync()

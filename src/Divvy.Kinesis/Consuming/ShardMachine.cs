@@ -82,7 +82,7 @@ internal sealed class ShardMachine(PoisonOptions policy)
     /// <summary>How often <see cref="Pending"/> is given, this time included.</summary>
     public int Attempt => failures + 1;
 
-    /// <summary>How often in a row the lease store has made a batch fail.</summary>
+    /// <summary>How often in a row a batch has failed by no fault of its own records.</summary>
     public int StoreFailures => storeFailures;
 
     /// <summary>How long to wait.</summary>
@@ -101,6 +101,14 @@ internal sealed class ShardMachine(PoisonOptions policy)
             .TakeWhile(at => !IsHeldBack(at) && (at != blamed || at == first)).Count();
 
     private bool IsStopped => stopped || (policy.MisplacedAction == PoisonAction.StopShard && IsHeldBack(first));
+
+    /// <summary>Whether an earlier call has dealt with a record, so that it is not delivered again.</summary>
+    public bool IsCompleted(StreamRecord record) =>
+        Completed is { } last && !CheckpointOf(last).IsBefore(CheckpointOf(record));
+
+    /// <summary>Whether a checkpoint has reached all records that are dealt with.</summary>
+    public bool IsCoveredBy(Checkpoint written) =>
+        Completed is not { } last || (written.IsRecord && !written.IsBefore(CheckpointOf(last)));
 
     public void Initialized() => (initialized, failures) = (true, 0);
 
@@ -134,7 +142,7 @@ internal sealed class ShardMachine(PoisonOptions policy)
     /// <summary>The processor refused <see cref="Pending"/>.</summary>
     /// <param name="culprit">The record that it named; null: none.</param>
     /// <param name="written">How far the shard is written down as processed.</param>
-    /// <param name="countsAsAttempt">False when the fault lies with the lease store.</param>
+    /// <param name="countsAsAttempt">False when the fault lies with the lease store, or with an earlier record.</param>
     /// <returns>The record whose attempts are used up now; null: none.</returns>
     public StreamRecord? Failed(StreamRecord? culprit, Checkpoint written, bool countsAsAttempt)
     {

@@ -68,7 +68,9 @@ internal sealed class ShardReader
     {
         (this.term, this.kinesis, this.gate, this.options) = (term, kinesis, gate, options);
         (this.reports, this.time, this.logger) = (reports, time, logger);
-        cursor = new(term.Lease.Checkpoint, options.InitialTimestamp, term.Lease.LatestMs);
+        var recorded = term.Lease.LatestMs;
+        var startTime = recorded is { } ms ? DateTimeOffset.FromUnixTimeMilliseconds(ms) : options.InitialTimestamp;
+        cursor = new(term.Lease.Checkpoint, startTime, recorded);
         end = new(term.Shard);
         account = gate.Open();
         feed = new PolledFeed(term, kinesis, gate, account, cursor, options, time);

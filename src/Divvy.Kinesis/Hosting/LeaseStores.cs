@@ -100,6 +100,7 @@ public static class LeaseStores
             MaxLeasesToStealAtOnce = options.Table.MaxLeasesToStealAtOnce,
             ParentsFirst = options.ParentsFirst,
             InitialPosition = Start(options),
+            InitialTimestamp = options.InitialTimestamp,
             RecreatedStream = options.RecreatedStream,
             TimeProvider = time,
         };

@@ -26,14 +26,32 @@ internal sealed record StreamLook(
     /// <inheritdoc cref="LeaseHistory.Lost"/>
     public IReadOnlyList<StreamLease> Lost { get; init; } = [];
 
-    /// <summary>The time for leases at <see cref="Checkpoint.Latest"/> that have none. It is that of the other leases,
-    /// because a worker can crash after it has created only some.</summary>
-    public long LatestMs => latestMs ??= Leases.Min(static lease => lease.LatestMs) ?? AtMs;
+    /// <summary>The time that is configured for <see cref="Checkpoint.AtTimestamp"/>; null: there is none.</summary>
+    public long? InitialMs { get; init; }
+
+    /// <summary>The time that other leases have. A worker can crash after it has created only some.</summary>
+    private long? RecordedMs => latestMs ??= Leases.Min(static lease => lease.LatestMs);
+
+    /// <summary>Gives a lease that begins at a time that time, unless it has one.</summary>
+    public StreamLease WithTime(StreamLease lease)
+    {
+        if (lease.LatestMs is not null)
+            return lease;
+        if (lease.Checkpoint == Checkpoint.Latest)
+            return lease with { LatestMs = RecordedMs ?? AtMs };
+        return lease.Checkpoint == Checkpoint.AtTimestamp ? lease with { LatestMs = RecordedMs ?? InitialMs } : lease;
+    }
 
     /// <summary>Where shards begin that have no lease and no ancestor with one.</summary>
     /// <param name="initial">Where the application was told to begin.</param>
-    public Checkpoint Beginning(Checkpoint initial) =>
-        Former.Count == 0 && Predecessors == 0 && Lost.Count == 0 ? initial : FormerStream.BeginningOfNext(initial);
+    public Checkpoint Beginning(Checkpoint initial)
+    {
+        // All records of such a stream are later than the start, also those of shards that are closed by now.
+        if (initial == Checkpoint.Latest && Leases.Count == 0 && Epoch * 1000 > AtMs)
+            return Checkpoint.TrimHorizon;
+        var isFirst = Former.Count == 0 && Predecessors == 0 && Lost.Count == 0;
+        return isFirst ? initial : FormerStream.BeginningOfNext(initial);
+    }
 
     /// <summary>Completes a lease that is about to be created. An application that began after the newest record
     /// continues a lost lease where it was last seen, because beginning again would skip the unread records.</summary>
@@ -44,6 +62,6 @@ internal sealed record StreamLook(
         var lease = initial == Checkpoint.Latest && Lost.FirstOrDefault(one => one.Key == missing.Key) is { } lost
             ? missing with { Checkpoint = lost.Checkpoint, LatestMs = lost.LatestMs }
             : missing;
-        return lease.WithLatestTime(LatestMs) with { StreamEpoch = Epoch };
+        return WithTime(lease) with { StreamEpoch = Epoch };
     }
 }

@@ -41,6 +41,9 @@ internal sealed partial class StreamWatcher(
     private readonly Lock gate = new();
     private DateTimeOffset? firstLook;
 
+    /// <inheritdoc cref="StreamLook.InitialMs"/>
+    public DateTimeOffset? InitialTimestamp { get; init; }
+
     /// <summary>When the stream was created, as far as is known without asking.</summary>
     public long? EpochOf(string stream) => epochs.GetValueOrDefault(stream).Epoch;
 
@@ -120,6 +123,7 @@ internal sealed partial class StreamWatcher(
         var look = new StreamLook(shards, leases, epoch, former.Leases)
         {
             AtMs = atMs,
+            InitialMs = InitialTimestamp?.ToUnixTimeMilliseconds(),
             Predecessors = all.Count(lease => keys.IsOfPredecessor(stream, lease)),
         };
         return (look, former.IsCertain);

@@ -262,6 +262,26 @@ public sealed class StreamWorkerTests
     }
 
     [Fact]
+    public async Task Process_BlamesARecordOfAnEarlierBatch_SkipsNoOther()
+    {
+        await using var world = new ConsumerWorld();
+        world.Options.Poison.Action = PoisonAction.Skip;
+        world.Options.Poison.MaxAttempts = 1;
+        var failures = 0;
+        world.Script.Process = (batch, _) => RecordingProcessor.TextOf(batch.Records[0]) == "good" && ++failures <= 2
+            ? throw new RecordFailedException(world.Records[0], "no")
+            : Task.CompletedTask;
+        await world.StartAsync("bad");
+        world.Grant();
+        await world.Log.WaitForAsync($"{Shard} bad");
+
+        world.Put("good");
+
+        await world.AdvanceUntilAsync(world.Log.WaitForAsync($"{Shard} good"), world.Options.Poison.FirstBackoff);
+        world.Reports.Events.ShouldBeEmpty();
+    }
+
+    [Fact]
     public async Task Process_PoisonWithStop_StopsTheShardOnlyAndCheckpointsBeforeIt()
     {
         await using var world = new ConsumerWorld(shards: 2);

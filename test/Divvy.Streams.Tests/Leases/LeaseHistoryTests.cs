@@ -50,6 +50,24 @@ public sealed class LeaseHistoryTests
     }
 
     [Fact]
+    public void Complete_AtATimestamp_RecordsTheTimeThatOtherLeasesHave()
+    {
+        var missing = new StreamLease("s0") { Checkpoint = Checkpoint.AtTimestamp };
+        var first = Look(one) with { InitialMs = 5000 };
+        var later = Look(one, missing with { Key = "s1", LatestMs = 5000 }) with { InitialMs = 9000 };
+
+        first.Complete(missing, Checkpoint.AtTimestamp).LatestMs.ShouldBe(5000);
+        later.Complete(missing, Checkpoint.AtTimestamp).LatestMs.ShouldBe(5000);
+    }
+
+    [Fact]
+    public void Beginning_AtLatest_OfAStreamThatIsNewerThanTheWorker_IsItsOldestRecord()
+    {
+        (Look(split) with { AtMs = (Epoch - 1) * 1000 }).Beginning(Checkpoint.Latest).ShouldBe(Checkpoint.TrimHorizon);
+        (Look(split) with { AtMs = (Epoch + 1) * 1000 }).Beginning(Checkpoint.Latest).ShouldBe(Checkpoint.Latest);
+    }
+
+    [Fact]
     public void Complete_ALostLease_ContinuesOnlyInPlaceOfTheNewestRecord()
     {
         var look = Look(one) with { Lost = [read] };

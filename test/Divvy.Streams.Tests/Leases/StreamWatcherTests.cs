@@ -60,7 +60,7 @@ public sealed class StreamWatcherTests
 
         var second = await watcher.LookAsync(late, keys, _ => Task.FromResult<IReadOnlyList<StreamLease>>([]), default);
 
-        second.LatestMs.ShouldBe(first.LatestMs);
+        second.AtMs.ShouldBe(first.AtMs);
     }
 
     private static Task<StreamLook> LookAsync(Source source, LeaseKeys keys, params StreamLease[] leases) =>

@@ -99,7 +99,7 @@ internal sealed class DynamoLeaseTable : ILeaseTable
 
     /// <inheritdoc/>
     /// <remarks>If there is one already, that is what was wanted.</remarks>
-    public Task CreateAsync(StreamLease lease, CancellationToken cancellationToken) =>
+    public Task<bool> CreateAsync(StreamLease lease, CancellationToken cancellationToken) =>
         WriteIfAsync($"create lease {lease.Key} in", leases, () => client.PutItemAsync(
             new PutItemRequest
             {

@@ -30,8 +30,8 @@ internal interface ILeaseTable
     /// <summary>Makes a conditional write. Failures are answers, not exceptions.</summary>
     Task<LeaseAnswer> WriteAsync(LeaseWrite write, CancellationToken cancellationToken);
 
-    /// <summary>Creates a lease unless there is one of this key.</summary>
-    Task CreateAsync(StreamLease lease, CancellationToken cancellationToken);
+    /// <summary>Creates a lease unless there is one of this key. Returns whether it has.</summary>
+    Task<bool> CreateAsync(StreamLease lease, CancellationToken cancellationToken);
 
     /// <summary>Puts another lease in the place of one, if nobody has written it since. False: somebody has.</summary>
     Task<bool> ReplaceAsync(StreamLease present, StreamLease next, CancellationToken cancellationToken);

@@ -24,12 +24,19 @@ internal sealed partial class ShardKeeper(
 
     private readonly StreamWatcher watcher = new(
         options.Shards, options.RecreatedStream, options.ApplicationName, streamAge,
-        options.TimeProvider, logger);
+        options.TimeProvider, logger)
+    {
+        InitialTimestamp = options.InitialTimestamp,
+    };
 
     private readonly Dictionary<string, (WorkerBeat Beat, long Since)> silent = new(StringComparer.Ordinal);
     private readonly RevokedLeases revoked = new(options);
     private bool isUnsettled;
     private long cleanedAt = options.TimeProvider.GetTimestamp();
+
+    /// <summary>The counter is the fencing token, so a new lease must begin above those of its parents, and of a lost
+    /// one with its key. No lease is written once in each millisecond.</summary>
+    private long FirstCounter => options.TimeProvider.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>Compares again and again until stopped.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
@@ -89,6 +96,8 @@ internal sealed partial class ShardKeeper(
                 child, beginning, shard => StreamIdentity.Sibling(term.Lease.Key, shard)) with
             {
                 StreamEpoch = term.Lease.StreamEpoch ?? watcher.EpochOf(term.Stream),
+                LatestMs = beginning == Checkpoint.AtTimestamp ? term.Lease.LatestMs : null,
+                Counter = Math.Max(FirstCounter, term.Fence),
             })
             .Select(options.Keys.WithSource)
             .ToList();
@@ -120,7 +129,7 @@ internal sealed partial class ShardKeeper(
                 .. ShardSync.Missing(
                     look.Shards, leases, options.ParentsFirst, look.Beginning(options.InitialPosition),
                     shard => options.Keys.KeyOf(stream, shard))
-                    .Select(lease => look.Complete(lease, options.InitialPosition))
+                    .Select(lease => Complete(lease, look))
                     .Select(options.Keys.WithSource),
             ];
         }
@@ -147,6 +156,14 @@ internal sealed partial class ShardKeeper(
 
     private Task<IReadOnlyList<StreamLease>> ReadAllAsync(CancellationToken cancellationToken) =>
         table.ReadAllAsync(isConsistent: true, cancellationToken);
+
+    /// <summary>The holder of a lost lease stays its owner, because it may still be reading.</summary>
+    private StreamLease Complete(StreamLease missing, StreamLook look) =>
+        look.Complete(missing, options.InitialPosition) with
+        {
+            Counter = FirstCounter,
+            Owner = look.Lost.FirstOrDefault(lost => lost.Key == missing.Key)?.Holder,
+        };
 
     /// <summary>Creates leases, or puts them in the place of those of a former stream, ancestors first.</summary>
     /// <returns>False: there are still former ones, since somebody holds them; look again soon.</returns>
@@ -175,10 +192,11 @@ internal sealed partial class ShardKeeper(
     private async Task MarkAsync(
         IReadOnlyList<StreamLease> leases, StreamLook look, CancellationToken cancellationToken)
     {
-        foreach (var some in leases.Where(static lease => lease.NeedsLatestTime).Chunk(options.MaxWritesAtOnce))
+        var timed = leases.Where(static lease => lease.LatestMs is null).Select(look.WithTime);
+        foreach (var some in timed.Where(static lease => lease.LatestMs is not null).Chunk(options.MaxWritesAtOnce))
         {
-            await Task.WhenAll(some.Select(lease => table.MarkLatestAsync(lease.Key, look.LatestMs, cancellationToken)))
-                .ConfigureAwait(false);
+            var marks = some.Select(one => table.MarkLatestAsync(one.Key, one.LatestMs!.Value, cancellationToken));
+            await Task.WhenAll(marks).ConfigureAwait(false);
         }
 
         var unnamed = leases.Where(static lease => lease.Source is null && LeaseKeys.IsPlain(lease.Key));
@@ -220,18 +238,21 @@ internal sealed partial class ShardKeeper(
 
     private async Task CreateAsync(IReadOnlyList<StreamLease> leases, CancellationToken cancellationToken)
     {
+        // A row that another worker has created has another counter. Taking this one for it would hide its renewals.
+        List<StreamLease> created = [];
         foreach (var some in leases.Chunk(options.MaxWritesAtOnce))
         {
-            await Task.WhenAll(some.Select(lease => table.CreateAsync(lease, cancellationToken)))
+            var isCreated = await Task.WhenAll(some.Select(lease => table.CreateAsync(lease, cancellationToken)))
                 .ConfigureAwait(false);
+            created.AddRange(some.Where((_, index) => isCreated[index]));
         }
 
-        if (leases.Count == 0)
+        if (created.Count == 0)
             return;
-        LogCreated(leases.Count, leases[0].Key);
+        LogCreated(created.Count, created[0].Key);
         loop.Ask((rules, now) =>
         {
-            rules.Created(leases, now);
+            rules.Created(created, now);
             return true;
         });
     }

@@ -72,6 +72,9 @@ public sealed class TableLeaseStoreOptions
     /// <summary>Where an application without leases starts reading. Default: the oldest record.</summary>
     public Checkpoint InitialPosition { get; init; } = Checkpoint.TrimHorizon;
 
+    /// <summary>The time that new leases record for <see cref="Checkpoint.AtTimestamp"/>.</summary>
+    internal DateTimeOffset? InitialTimestamp { get; init; }
+
     /// <summary>What happens when a stream is deleted and re-created with the same name. Default: the new stream is
     /// read from its oldest record.</summary>
     public RecreatedStreamAction RecreatedStream { get; init; }

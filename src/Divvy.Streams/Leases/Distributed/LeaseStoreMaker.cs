@@ -37,6 +37,7 @@ internal sealed class LeaseStoreMaker : ILeaseStoreMaker
                 Cap = LeaseCapOptions.Of(options),
                 ParentsFirst = options.ParentsFirst,
                 InitialPosition = start,
+                InitialTimestamp = options.InitialTimestamp,
                 RecreatedStream = options.RecreatedStream,
             },
             loggers);

@@ -25,7 +25,10 @@ internal sealed partial class ShardKeeper(
     private readonly TimeSpan lookInterval = options.ShardSyncInterval * 15;
 
     private readonly StreamWatcher watcher = new(
-        options.Shards, options.RecreatedStream, options.Namespace, options.ShardSyncInterval * 5, time, logger);
+        options.Shards, options.RecreatedStream, options.Namespace, options.ShardSyncInterval * 5, time, logger)
+    {
+        InitialTimestamp = options.InitialTimestamp,
+    };
 
     private readonly KeySurvey survey =
         new(options.Namespace, options.Streams, options.Shards, options.OriginalStream, time, logger);
@@ -101,7 +104,7 @@ internal sealed partial class ShardKeeper(
             ? own < now
             : look.Former.Any(former => former.Key == lease.Key && former.Checkpoint == lease.Checkpoint);
         if (!isFormer)
-            return lease.WithLatestTime(look.LatestMs) with { StreamEpoch = lease.StreamEpoch ?? look.Epoch };
+            return look.WithTime(lease) with { StreamEpoch = lease.StreamEpoch ?? look.Epoch };
         return due.TryGetValue(lease.Key, out var next) ? FormerStream.Replace(lease, next) : null;
     }
 
@@ -135,6 +138,7 @@ internal sealed partial class ShardKeeper(
             {
                 Checkpoint = reached.IsRecord ? Checkpoint.TrimHorizon : lease.Checkpoint,
                 StreamEpoch = finished.StreamEpoch,
+                LatestMs = !reached.IsRecord && lease.Checkpoint == Checkpoint.AtTimestamp ? finished.LatestMs : null,
             });
         return ([.. children.Select(child => options.Keys.KeyOf(stream, child.Id))], [.. ready.Select(ToShard)]);
     }

@@ -57,6 +57,21 @@ public sealed class TableLeaseStoreTests(EmulatorFixture emulators, ITestOutputH
     }
 
     [EmulatorFact]
+    public async Task Start_WithALeaseThatWasDeleted_GivesItAHigherFence()
+    {
+        const string Key = "shardId-000000000000";
+        await StartAsync("a", 1);
+        await Eventually.Until(() => Counts() is [1], "the first term");
+        var former = workers[0].Holder.Held[Key].Fence;
+
+        await client.DeleteItemAsync(application, new() { ["leaseKey"] = new() { S = Key } });
+        await StartAsync("b", 1);
+
+        await Eventually.Until(() => workers.Exists(one => one.Holder.Held.Values.Any(term => term.Fence > former)), "a higher fence");
+        former.ShouldBeGreaterThan(int.MaxValue);
+    }
+
+    [EmulatorFact]
     public async Task Start_TwoMoreWorkers_BalancesInTheFewestMoves()
     {
         foreach (var name in (string[])["a", "b", "c"])

@@ -32,6 +32,9 @@ internal sealed class HandlerRunner(
     /// <inheritdoc cref="ShardContext.HasSessionExpired"/>
     public required Func<bool> HasSessionExpired { get; init; }
 
+    /// <inheritdoc cref="Tenures.Link"/>
+    public Func<long, CancellationToken, CancellationToken>? LinkTenure { get; set; }
+
     /// <summary>Never throws: what the handler throws is its result.</summary>
     public async Task<HandlerResult> RunAsync(
         HandlerCall call, CancellationToken ownershipEnded, CancellationToken cancellationToken)
@@ -156,6 +159,7 @@ internal sealed class HandlerRunner(
         Attempt = call.Attempt,
         Reason = call.Reason,
         OwnershipEnded = ownershipEnded,
+        LinkOwnership = LinkTenure is { } link ? other => link(call.Tenure, other) : null,
         Guard = Guard,
         HasSessionExpired = HasSessionExpired,
         Loads = Loads,

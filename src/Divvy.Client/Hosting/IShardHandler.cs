@@ -40,7 +40,9 @@ public interface IShardHandler
         AddAsync(shard, null, cancellationToken);
 
     /// <summary>Prepares to release the shard after its last request has completed. Stop background work, save state,
-    /// and return the state to transfer. The next owner is activated after this returns.</summary>
+    /// and return the state to transfer. The next owner is activated after this returns, and
+    /// <see cref="ShardContext.OwnershipEnded"/> is cancelled only then. It also runs in a graceful stop without a
+    /// next owner. If it throws, the shard stays, so start the work again first.</summary>
     ValueTask<HandOver?> PrepareDropAsync(ShardContext shard, CancellationToken cancellationToken) =>
         ValueTask.FromResult<HandOver?>(null);
 

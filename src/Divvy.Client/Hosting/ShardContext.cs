@@ -28,8 +28,9 @@ public sealed class ShardContext
     /// <summary>A human-readable reason why the shard is added or dropped.</summary>
     public required string Reason { get; init; }
 
-    /// <summary>Cancelled when the shard is released, its preparation is cancelled, or the session expires. The same
-    /// token is used from preparation until release.</summary>
+    /// <summary>Cancelled when the shard is released, its preparation is cancelled, or the session expires. With
+    /// several handlers, the token that <see cref="IShardHandler.AddAsync"/> has got is also cancelled when that call
+    /// is rolled back.</summary>
     public required CancellationToken OwnershipEnded { get; init; }
 
     internal StandingLoads? Loads { get; init; }
@@ -44,6 +45,10 @@ public sealed class ShardContext
 
     /// <summary>Whether the session's deadline has passed, which the host may not have noticed yet.</summary>
     internal Func<bool> HasSessionExpired { get; init; } = () => false;
+
+    /// <summary>Returns a token that is cancelled at the same moment as <see cref="OwnershipEnded"/>, or with the one
+    /// that it is given. Null: the context is not that of a handler's call.</summary>
+    internal Func<CancellationToken, CancellationToken>? LinkOwnership { get; init; }
 
     /// <summary>Reports that <see cref="IShardHandler.PrepareAddAsync"/>, <see cref="IShardHandler.AddAsync"/> or
     /// <see cref="IShardHandler.InheritAsync"/> is making progress. This restarts its timeout, so it is cancelled only
@@ -65,4 +70,21 @@ public sealed class ShardContext
     }
 
     public override string ToString() => $"{Namespace}/{Shard} generation {Generation}";
+
+    /// <summary>The same context, whose ownership also ends with a token.</summary>
+    internal ShardContext EndingWith(CancellationToken rolledBack) => LinkOwnership is null ? this : new()
+    {
+        Namespace = Namespace,
+        Shard = Shard,
+        Range = Range,
+        Generation = Generation,
+        Attempt = Attempt,
+        Reason = Reason,
+        OwnershipEnded = LinkOwnership(rolledBack),
+        Loads = Loads,
+        Progress = Progress,
+        SendStoreNote = SendStoreNote,
+        Guard = Guard,
+        HasSessionExpired = HasSessionExpired,
+    };
 }

@@ -116,6 +116,8 @@ public sealed partial class ShardHost
     {
         if (!TryEnd(out var loop))
             return;
+        if (HasNoSuccessor)
+            await RetireAsync(cancellationToken).ConfigureAwait(false);
         var leaving = shell.Read(machine => machine.Session);
         loop?.Leave();
         shell.Drive((machine, now) => machine.EndSession(now));
@@ -165,6 +167,15 @@ public sealed partial class ShardHost
     /// <summary>Drops all shards, and continues in a new session. It does nothing between two streams, so call it
     /// again for as long as its reason holds.</summary>
     internal void RestartSession() => _ = session?.RestartAsync(Ended);
+
+    /// <summary>Lets the handlers save the shards that nobody has taken. The rest of the stop reports one that is late.
+    /// </summary>
+    private async Task RetireAsync(CancellationToken cancellationToken)
+    {
+        shell.Drive((machine, now) => machine.Retire(now));
+        await shell.WhenEmptyAsync(cancellationToken).WaitAsync(options.HandlerTimeout, clock.Time, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
 
     private bool TryEnd(out SessionLoop? loop)
     {

@@ -104,6 +104,7 @@ public sealed partial class ShardHost : IAsyncDisposable
             },
             Forget = runner.Forget,
         };
+        runner.LinkTenure = shell.Tenures.Link;
         Reporter.Progress.Extend = call => shell.Drive((machine, now) => machine.HandlerProgressed(call, now));
         Copies = new CacheLeaseCoordinator(
             () => shell.NowMs, () => shell.Read(machine => (machine.Session, machine.DeadlineMs)), clock.Time,

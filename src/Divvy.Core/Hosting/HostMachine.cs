@@ -323,6 +323,15 @@ public sealed class HostMachine
             shard.Running?.Call.Kind, shard.Failures, shard.Error)),
     ];
 
+    /// <summary>The host stops, and nobody can take its shards. Their handlers still get to save, while the session
+    /// lasts (R35). That is complete when the machine <see cref="IsEmpty"/>.</summary>
+    internal void Retire(long nowMs)
+    {
+        CatchUp(nowMs);
+        driver.Retire(nowMs);
+        Settle(nowMs);
+    }
+
     /// <summary>Comes first in every call: a deadline that passed unnoticed, because the process was paused, counts
     /// from when it passed.</summary>
     private void CatchUp(long nowMs)

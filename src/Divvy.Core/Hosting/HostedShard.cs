@@ -106,9 +106,13 @@ internal sealed class HostedShard(ShardId id)
     /// <summary>It takes the place of shards that are not let go here yet.</summary>
     public bool WaitsForParents { get; set; }
 
+    /// <summary>The host stops without a successor, so the shard is released whatever its role is (R35).</summary>
+    public bool IsRetiring { get; set; }
+
     /// <summary>The role to act on. A parent that is still open keeps closing when its children no longer need its
     /// state, so that the requests inside it finish before it is dropped (R13).</summary>
-    public ShardRole Kind => !IsSucceeded ? Role?.Role ?? ShardRole.None
+    public ShardRole Kind => IsRetiring ? RetiringKind
+        : !IsSucceeded ? Role?.Role ?? ShardRole.None
         : Heirs.Count > 0 || Opening is not null || Role is { Role: not ShardRole.None } ? ShardRole.Closing
         : ShardRole.None;
 
@@ -133,6 +137,8 @@ internal sealed class HostedShard(ShardId id)
 
     /// <summary>Nobody has served the shard since it was yielded here: what is held still counts (R23).</summary>
     public bool IsAsItWas => Held == HeldState.Yielded && Role is { } role && role.ServedIn == HeldIn;
+
+    private ShardRole RetiringKind => Held == HeldState.Added ? ShardRole.Closing : ShardRole.None;
 
     public bool IsForwarding(long nowMs) => ForwardTo is not null && nowMs < ForwardUntilMs;
 

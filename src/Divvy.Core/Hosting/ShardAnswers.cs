@@ -25,7 +25,7 @@ internal sealed class ShardAnswers(
     /// <summary>What the shard's state answers to its role; null: nothing yet.</summary>
     public AckKind? DueFor(HostedShard shard)
     {
-        if (shard.Role is not { } role || shard.IsSucceeded)
+        if (shard.Role is not { } role || shard.IsSucceeded || shard.IsRetiring)
         {
             return null;
         }

@@ -21,6 +21,7 @@ internal sealed class ShardDriver
     private readonly HandlerOutcomes outcomes;
     private readonly SortedDictionary<ShardId, HostedShard> shards = [];
     private readonly SortedSet<ShardId> changed = [];
+    private bool isRetiring;
 
     public ShardDriver(HostMachineOptions options, SessionClock clock, HostEffects effects, DueQueue dues)
     {
@@ -63,7 +64,7 @@ internal sealed class ShardDriver
     {
         if (!shards.TryGetValue(id, out var shard))
         {
-            shard = new HostedShard(id);
+            shard = new HostedShard(id) { IsRetiring = isRetiring };
             shards[id] = shard;
         }
 
@@ -147,6 +148,17 @@ internal sealed class ShardDriver
         shard.MustDrop |= !shard.IsEmpty;
         tenures.End(shard);
         Advance(shard, nowMs);
+    }
+
+    /// <summary>Releases every shard as if it had been removed, and takes up no other.</summary>
+    public void Retire(long nowMs)
+    {
+        isRetiring = true;
+        foreach (var shard in shards.Values)
+        {
+            shard.IsRetiring = true;
+            Advance(shard, nowMs);
+        }
     }
 
     /// <summary>Begins to release the shards that a role's shard replaces, whatever their own roles are.</summary>

@@ -32,7 +32,7 @@ internal sealed class ShardTenures(HostMachineOptions options, SessionClock cloc
     public void UpdateGate(HostedShard shard, long nowMs)
     {
         if (shard.Role is not { Role: ShardRole.Active } role || shard.Held != HeldState.Added
-            || shard.Running is not null || shard.MustDrop || shard.IsSucceeded)
+            || shard.Running is not null || shard.MustDrop || shard.IsSucceeded || shard.IsRetiring)
         {
             shard.Gate.Close();
             return;

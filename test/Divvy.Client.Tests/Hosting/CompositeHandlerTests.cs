@@ -58,6 +58,36 @@ public sealed class CompositeHandlerTests
         calls.ShouldBe(["a adds ", "a yields", "b yields", "b adds B", "a drops"]);
     }
 
+    [Fact]
+    public async Task Activation_ThatIsRolledBack_EndsBeforeTheNextOne()
+    {
+        var (first, second) = (new RecordingHandler(), new Handler<long>("!", calls));
+        var composite = new CompositeHandler([first, second]);
+        var owned = new ShardContext
+        {
+            Namespace = "game",
+            Shard = new("0"),
+            Range = default,
+            Generation = default,
+            Attempt = 1,
+            Reason = "",
+            OwnershipEnded = default,
+            LinkOwnership = other => other,
+        };
+        await Should.ThrowAsync<IOException>(composite.AddAsync(owned, null, default).AsTask());
+        var earlier = await first.ExpectAsync("add");
+        var ended = (Earlier: false, Later: true);
+        first.OnAdd = (later, _, _) =>
+        {
+            ended = (earlier.OwnershipEnded.IsCancellationRequested, later.OwnershipEnded.IsCancellationRequested);
+            return Task.CompletedTask;
+        };
+
+        await Should.ThrowAsync<IOException>(composite.AddAsync(owned, null, default).AsTask());
+
+        ended.ShouldBe((true, false));
+    }
+
     private CompositeHandler Of(string letters) => new(
         [.. letters.Select(letter => letter == 'a' ? new Handler<int>("a", calls) : (IShardHandler)new Handler<long>($"{letter}", calls))]);
 

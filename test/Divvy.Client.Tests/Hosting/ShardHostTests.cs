@@ -357,6 +357,34 @@ public sealed class ShardHostTests
     }
 
     [Fact]
+    public async Task StopAsync_NobodyTakesTheShards_LetsTheHandlerSaveWhileItOwnsThem()
+    {
+        await using var fixture = new HostFixture();
+        var saved = new TaskCompletionSource<HandOver?>();
+        fixture.Handler.OnPrepareDrop = (_, _) => saved.Task;
+        var stream = await ActiveAsync(fixture);
+        await stream.SendAsync(new ServerMessage { DrainOutlook = new() { Session = 100, NobodyTakes = true } });
+        var draining = fixture.Host.DrainAsync();
+        await Eventually.Until(
+            () =>
+            {
+                fixture.Time.Advance(TimeSpan.FromMilliseconds(50));
+                return draining.IsCompleted;
+            },
+            "an end of the drain");
+
+        var stopping = fixture.Host.StopAsync();
+
+        (await fixture.Handler.ExpectAsync("prepare-drop")).OwnershipEnded.IsCancellationRequested.ShouldBeFalse();
+        fixture.Host.HasSession.ShouldBeTrue();
+        saved.SetResult(null);
+        await fixture.Handler.ExpectAsync("drop");
+        await stream.ReadDeregisterAsync();
+        await stream.EndSessionAsync("deregistered");
+        await Eventually.Within(stopping, "an end of StopAsync");
+    }
+
+    [Fact]
     public async Task DrainAsync_ShardsMoveAway_CompletesWhenNothingIsLeft()
     {
         await using var fixture = new HostFixture(configure: options => options.DrainLinger = TimeSpan.Zero);

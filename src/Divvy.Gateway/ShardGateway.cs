@@ -13,6 +13,7 @@ using Divvy.Gateway.Heat;
 using Divvy.Gateway.Instances;
 using Divvy.Gateway.Problems;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Timeouts;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Yarp.ReverseProxy.Forwarder;
@@ -130,7 +131,20 @@ public sealed class ShardGateway : IDisposable
         ArgumentNullException.ThrowIfNull(context);
         ArgumentException.ThrowIfNullOrEmpty(key);
         var startedAt = Stopwatch.GetTimestamp();
-        return traffic.CountAsync(context, key, startedAt, RouteAsync(context, key));
+        var responding = traffic.CountAsync(context, key, startedAt, RouteAsync(context, key));
+        return context.Features.Get<IHttpRequestTimeoutFeature>() is { } timeout
+            ? ReportTimeoutAsync(context, responding, timeout)
+            : responding;
+    }
+
+    /// <summary>The middleware of request timeouts responds only to an exception. Its token looks like a caller that
+    /// has left.</summary>
+    private static async Task ReportTimeoutAsync(
+        HttpContext context, Task responding, IHttpRequestTimeoutFeature timeout)
+    {
+        await responding.ConfigureAwait(false);
+        if (!context.Response.HasStarted)
+            timeout.RequestTimeoutToken.ThrowIfCancellationRequested();
     }
 
     private Task RouteAsync(HttpContext context, string key)

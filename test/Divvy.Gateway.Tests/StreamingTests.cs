@@ -26,6 +26,30 @@ public sealed class StreamingTests
     }
 
     [Fact]
+    public async Task Answer_BehindAMiddlewareThatReplacesTheBody_ComesWhole()
+    {
+        await using var cluster = await ValueCluster.StartAsync(configure: options => options.Cache = CacheMode.Off);
+
+        (await cluster.Http.GetByteArrayAsync("/large/k/100?buffered")).ShouldBe(ValueCluster.Pattern(100));
+        (await cluster.Http.GetByteArrayAsync("/chunks/k/100?buffered")).ShouldBe(ValueCluster.Pattern(100));
+    }
+
+    [Theory]
+    [InlineData("GET")]
+    [InlineData("PUT")]
+    public async Task Request_ThatTheHostsTimeoutEnds_Gets504(string method)
+    {
+        await using var cluster = await ValueCluster.StartAsync(configure: options => options.Cache = CacheMode.Off);
+        cluster.Before = _ => cluster.Events.Task;
+        using var request = new HttpRequestMessage(new(method), "/values/k?hurried");
+
+        using var response = await cluster.Http.SendAsync(request);
+
+        cluster.Events.SetResult("");
+        ((int)response.StatusCode).ShouldBe(504);
+    }
+
+    [Fact]
     public async Task Events_AsTheyAreSent_ReachTheCaller()
     {
         await using var cluster = await ValueCluster.StartAsync(configure: options => options.Cache = CacheMode.Off);

@@ -60,6 +60,15 @@ public sealed class ShardRoutingHandler : DelegatingHandler
                     + $" or set the header {ShardHeaders.Key}"));
     }
 
+    /// <exception cref="NotSupportedException">The request would have to be routed.</exception>
+    protected override HttpResponseMessage Send(HttpRequestMessage request, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(request);
+        return request.RequestUri?.Host == options.Host || RoutedRequest.Begin(router, request) is not null
+            ? throw new NotSupportedException("A request to a shard waits for its owner, so use SendAsync.")
+            : base.Send(request, cancellationToken);
+    }
+
     private async Task<HttpResponseMessage> SendAsync(
         RoutedRequest routed, TimeSpan deadline, CancellationToken cancellationToken)
     {

@@ -89,6 +89,22 @@ internal sealed class RequestArrival
         headers.Add(new(ShardHeaders.EscapedKey, Uri.EscapeDataString(key)));
     }
 
+    /// <summary>The request has a new body, so the owner gets the headers that describe it now.</summary>
+    public void AdoptBodyHeaders()
+    {
+        string[] names =
+        [
+            HeaderNames.ContentType, HeaderNames.ContentLength, HeaderNames.ContentEncoding,
+            HeaderNames.TransferEncoding,
+        ];
+        foreach (var name in names)
+        {
+            headers.RemoveAll(header => header.Key.Equals(name, StringComparison.OrdinalIgnoreCase));
+            if (response.HttpContext.Request.Headers[name] is { Count: > 0 } values)
+                headers.Add(new(name, values));
+        }
+    }
+
     /// <summary>The response's present headers are the owner's, and the caller gets exactly these.</summary>
     public void KeepOwnerHeaders() => ownerResponse = (response.StatusCode, Copy(response.Headers));
 

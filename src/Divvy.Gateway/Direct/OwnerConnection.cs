@@ -7,6 +7,7 @@ using Divvy.Core.Routing;
 using Divvy.Gateway.Headers;
 using Divvy.Gateway.Instances;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace Divvy.Gateway.Direct;
 
@@ -175,7 +176,7 @@ internal sealed class OwnerConnection(Socket socket, Action<OwnerConnection>? de
             length -= piece;
             // What is here as a whole goes out with the headers, when the request ends.
             if (length == 0)
-                return !isBegun || await FlushAsync(output, context).ConfigureAwait(false);
+                return (!isBegun && IsFlushedAtEnd(context)) || await FlushAsync(output, context).ConfigureAwait(false);
             if (!isBegun)
                 detach?.Invoke(this);
             isBegun = true;
@@ -204,7 +205,7 @@ internal sealed class OwnerConnection(Socket socket, Action<OwnerConnection>? de
                     break;
             }
             if (body.IsComplete)
-                return !isBegun || await FlushAsync(output, context).ConfigureAwait(false);
+                return (!isBegun && IsFlushedAtEnd(context)) || await FlushAsync(output, context).ConfigureAwait(false);
             // The rest may take long, and the caller wants what there is.
             if (!isBegun)
                 detach?.Invoke(this);
@@ -213,6 +214,10 @@ internal sealed class OwnerConnection(Socket socket, Action<OwnerConnection>? de
                 return false;
         }
     }
+
+    /// <summary>Kestrel flushes only its own writer, and not one that a middleware has put in its place.</summary>
+    private static bool IsFlushedAtEnd(HttpContext context) =>
+        ReferenceEquals(context.Features.Get<IHttpResponseBodyFeature>(), context.Features);
 
     private static async ValueTask<bool> FlushAsync(PipeWriter output, HttpContext context)
     {

@@ -191,6 +191,28 @@ public sealed class RequireShardTests : IAsyncLifetime
         (await response.Content.ReadAsStringAsync()).ShouldBe($"{Length} at i0");
     }
 
+    [Theory]
+    [InlineData(false, "a&b,é ")]
+    [InlineData(true, "a&b,é mé.png:100000")]
+    public async Task Form_ThatAMiddlewareHasRead_OtherInstance_ArrivesWhole(bool isMultipart, string expected)
+    {
+        using HttpContent form = isMultipart
+            ? new MultipartFormDataContent
+            {
+                { new StringContent("a&b"), "näme" }, { new StringContent("é"), "näme" }, { new ByteArrayContent(new byte[100_000]), "portrait", "mé.png" },
+            }
+            : new FormUrlEncodedContent([new("näme", "a&b"), new("näme", "é")]);
+        using var response = await client!.PostAsync($"/players/{Key}/form?read", form);
+        (await response.Content.ReadAsStringAsync()).ShouldBe(expected);
+    }
+
+    [Fact]
+    public async Task RequestTimeout_OtherInstance_IsAGatewayTimeout()
+    {
+        using var response = await client!.GetAsync($"/players/{Key}/slow?timeout");
+        response.StatusCode.ShouldBe(HttpStatusCode.GatewayTimeout);
+    }
+
     [Fact]
     public async Task HandlerThatThrows_OtherInstance_IsAnsweredAtOnce()
     {

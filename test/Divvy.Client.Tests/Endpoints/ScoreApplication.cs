@@ -45,6 +45,7 @@ internal static class ScoreApplication
         builder.Services.AddSignalR();
         builder.Services.AddSingleton(Secrets);
         builder.Services.AddAntiforgery();
+        builder.Services.AddRequestTimeouts();
         var app = builder.Build();
         app.Use((context, next) =>
         {
@@ -53,6 +54,13 @@ internal static class ScoreApplication
         });
         app.UseForwardedHeaders(new ForwardedHeadersOptions { ForwardedHeaders = ForwardedHeaders.All });
         app.UseWebSockets();
+        app.UseWhen(context => context.Request.Query.ContainsKey("read"), reading => reading.Use(async (context, next) =>
+        {
+            await context.Request.ReadFormAsync();
+            await next(context);
+        }));
+        // Only the first instance has a timeout, so the owner's response cannot stand in for it.
+        app.UseWhen(context => context.Request.Query.ContainsKey("timeout") && id != "i0", timed => timed.UseRequestTimeouts());
         app.UseAntiforgery();
         Map(app);
         await app.StartAsync();
@@ -76,6 +84,10 @@ internal static class ScoreApplication
             .RequireShard(context => context.Request.Headers.Authorization.ToString().Split(' ').Last());
         app.MapPost("/players/{player}/portrait", (IFormFile portrait, ShardHost host) =>
             $"{portrait.Length} at {host.InstanceId}").RequireShard("player");
+        app.MapPost("/players/{player}/form", (HttpRequest request) =>
+            $"{request.Form["näme"]} {string.Concat(request.Form.Files.Select(file => $"{file.FileName}:{file.Length}"))}").RequireShard("player");
+        app.MapGet("/players/{player}/slow", (CancellationToken aborted) => Task.Delay(Timeout.Infinite, aborted))
+            .RequireShard("player").WithRequestTimeout(TimeSpan.FromMilliseconds(100));
         app.MapPost("/players/{player}/failure", string () => throw new InvalidOperationException("no such game"))
             .RequireShard("player");
         app.MapGet("/token", (IAntiforgery forgery, HttpContext context) =>

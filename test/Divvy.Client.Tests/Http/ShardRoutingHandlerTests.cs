@@ -220,6 +220,15 @@ public sealed class ShardRoutingHandlerTests : IAsyncLifetime
         failure.Message.ShouldContain("no owner");
     }
 
+    [Fact]
+    public async Task Send_Synchronously_IsRejected()
+    {
+        await fixture.StartAsync("http://a:81");
+        using var client = Client(new StubHandler((_, _) => new HttpResponseMessage(HttpStatusCode.OK)));
+
+        Should.Throw<NotSupportedException>(() => client.Send(Request("GET"))).Message.ShouldContain("use SendAsync");
+    }
+
     private HttpClient Client(StubHandler network, ShardRoutingOptions? options = null, TimeProvider? time = null) =>
         new(new ShardRoutingHandler(fixture.Router, options ?? Quick, time) { InnerHandler = network });
 

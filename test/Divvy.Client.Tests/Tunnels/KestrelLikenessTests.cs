@@ -4,6 +4,7 @@ using System.Diagnostics;
 using System.Security.Cryptography;
 using Divvy.Client.Tunnels.Serving;
 using Divvy.TestKit;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
@@ -23,6 +24,7 @@ public sealed class KestrelLikenessTests
             note((http.Connection.LocalPort, http.Connection.RemoteIpAddress, http.WebSockets.IsWebSocketRequest, request.Body.CanSeek));
             note((http.TraceIdentifier.StartsWith(http.Connection.Id, StringComparison.Ordinal), Activity.Current?.Parent is null));
             http.Features.GetRequiredFeature<IHttpMinResponseDataRateFeature>().MinDataRate = null;
+            note(http.Features.Get<IConnectionItemsFeature>()?.Items.ContainsKey("login"));
             await request.BodyReader.CopyToAsync(http.Response.BodyWriter);
         },
         ["callbacks"] = (http, note) =>

@@ -169,6 +169,17 @@ internal sealed class ValueCluster() : LocalCluster(Space)
         return bytes;
     }
 
+    /// <summary>As a middleware that logs responses does it.</summary>
+    private static async Task BufferAsync(HttpContext context, RequestDelegate next)
+    {
+        var original = context.Response.Body;
+        using var buffer = new MemoryStream();
+        context.Response.Body = buffer;
+        await next(context);
+        context.Response.Body = original;
+        await original.WriteAsync(buffer.ToArray());
+    }
+
     private static bool IsOlder(string value, string known) =>
         int.TryParse(value, out var number) && int.TryParse(known, out var newest) && number < newest;
 
@@ -178,6 +189,7 @@ internal sealed class ValueCluster() : LocalCluster(Space)
     {
         var builder = TestApplication.CreateBuilder();
         builder.Services.AddShardGateway(Space, configure, router => router.Servers = [Address]);
+        builder.Services.AddRequestTimeouts(options => options.DefaultPolicy = new() { Timeout = TimeSpan.FromMilliseconds(200) });
         if (time is not null)
         {
             builder.Services.AddKeyedSingleton(Space, (provider, _) => new ShardGateway(
@@ -189,6 +201,8 @@ internal sealed class ValueCluster() : LocalCluster(Space)
 
         var app = await RunAsync(builder, routes =>
         {
+            routes.UseWhen(context => context.Request.Query.ContainsKey("buffered"), branch => branch.Use(BufferAsync));
+            routes.UseWhen(context => context.Request.Query.ContainsKey("hurried"), branch => branch.UseRequestTimeouts());
             routes.MapShardGateway("/values/{key}", ShardKey.Route("key"));
             foreach (var place in new[] { "headers", "large", "chunks", "events", "socket", "role", "keys" })
                 routes.MapShardGateway($"/{place}/{{key}}/{{**rest}}", ShardKey.Route("key"));

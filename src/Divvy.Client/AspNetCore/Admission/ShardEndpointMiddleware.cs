@@ -7,6 +7,7 @@ using Divvy.Client.Routing;
 using Divvy.Core.Identity;
 using Divvy.Core.Keys;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Timeouts;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Divvy.Client.AspNetCore.Admission;
@@ -115,6 +116,9 @@ internal sealed class ShardEndpointMiddleware
                 ?? await search.FindAsync(context, headers, key).ConfigureAwait(false);
             if (admission is not null)
                 await door.ServeAsync(context, headers, admission, key, next).ConfigureAwait(false);
+            // The middleware of request timeouts responds to this. Its token looks like a caller that has left.
+            else if (!context.Response.HasStarted && context.Features.Get<IHttpRequestTimeoutFeature>() is { } timeout)
+                timeout.RequestTimeoutToken.ThrowIfCancellationRequested();
         }
         finally
         {

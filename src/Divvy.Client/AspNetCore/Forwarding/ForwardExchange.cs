@@ -7,6 +7,7 @@ using Divvy.Client.Tunnels;
 using Microsoft.AspNetCore.Diagnostics;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.OutputCaching;
 using Microsoft.Net.Http.Headers;
 using Yarp.ReverseProxy.Forwarder;
 
@@ -68,6 +69,8 @@ internal sealed class ForwardExchange(
         context.Response.Headers.Clear();
         context.Features.Get<IStatusCodePagesFeature>()?.Enabled = false;
         context.Features.Get<IHttpsCompressionFeature>()?.Mode = HttpsCompressionMode.DoNotCompress;
+        // The response may be compressed for this caller, and the owner's writes would not invalidate it here.
+        context.Features.Get<IOutputCacheFeature>()?.Context.AllowCacheStorage = false;
         return true;
     }
 

@@ -153,9 +153,10 @@ internal sealed class RequestForwarder(ShardHost host, bool usesTunnels = true)
     /// before the endpoint had to read it, begins anew.</summary>
     private RepeatableBody BodyOf(HttpContext context)
     {
-        var source = context.Request.Body;
-        if (source is RepeatableBody known)
+        if (context.Request.Body is RepeatableBody known)
             return known;
+        ConsumedForm.RestoreBody(context.Request);
+        var source = context.Request.Body;
         if (source.CanSeek)
             source.Position = 0;
         var body = new RepeatableBody(source, host.Options.MaxRepeatedBytes);

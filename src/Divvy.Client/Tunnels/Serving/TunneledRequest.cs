@@ -1,5 +1,7 @@
 using System.Net;
 using Divvy.Client.IO;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -14,14 +16,14 @@ namespace Divvy.Client.Tunnels.Serving;
 internal class TunneledRequest : RequestFeatures, IThreadPoolWorkItem, IHttpRequestFeature,
     IHttpConnectionFeature, IHttpRequestIdentifierFeature, IHttpRequestBodyDetectionFeature,
     IHttpMaxRequestBodySizeFeature, IHttpBodyControlFeature, IHttpMinRequestBodyDataRateFeature,
-    IHttpMinResponseDataRateFeature
+    IHttpMinResponseDataRateFeature, IConnectionItemsFeature
 {
     private static readonly Type[] ownFeatures =
     [
         typeof(IHttpRequestFeature), typeof(IHttpConnectionFeature), typeof(IHttpRequestIdentifierFeature),
         typeof(IHttpRequestBodyDetectionFeature), typeof(IHttpMaxRequestBodySizeFeature),
         typeof(IHttpBodyControlFeature), typeof(IHttpMinRequestBodyDataRateFeature),
-        typeof(IHttpMinResponseDataRateFeature),
+        typeof(IHttpMinResponseDataRateFeature), typeof(IConnectionItemsFeature),
     ];
 
     private readonly uint number;
@@ -59,6 +61,9 @@ internal class TunneledRequest : RequestFeatures, IThreadPoolWorkItem, IHttpRequ
     public ServedTunnel Connection { get; }
 
     public OutgoingResponse Response { get; }
+
+    /// <summary>They are this request's own, because several callers share the connection.</summary>
+    public IDictionary<object, object?> Items { get => field ??= new ConnectionItems(); set; }
 
     public string Protocol { get; set; } = HttpProtocol.Http11;
 

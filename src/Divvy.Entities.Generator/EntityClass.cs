@@ -105,7 +105,7 @@ internal sealed class EntityClass
 
     public static bool IsAboutAuthorization(IEnumerable<AttributeData> attributes) =>
         attributes.SelectMany(attribute => attribute.AttributeClass?.AllInterfaces ?? [])
-            .Any(one => one.Name is "IAuthorizeData" or "IAllowAnonymous");
+            .Any(one => one.Name is "IAuthorizeData" or "IAuthorizationRequirementData" or "IAllowAnonymous");
 
     public static bool IsTask(ITypeSymbol type) => Is(type, "System.Threading.Tasks", "Task", "ValueTask");
 

@@ -27,7 +27,9 @@ internal static class LocalCall
         if (method.TryCopyRequest(ref request, door.Options) is { } invalid)
             return RejectRequest(call, invalid, door.Options);
         if (method.IsGuarded && await door.AuthorizeLocalAsync().ConfigureAwait(false) is var rights
-            && method.FindDenial(rights, isForwarded: false, request) is { } denial)
+            && method.FindDenial(rights, isForwarded: false, request) is not null
+            && await door.AuthorizeLocalAsync(wasDenied: true).ConfigureAwait(false) is var latest
+            && method.FindDenial(latest, isForwarded: false, request) is { } denial)
         {
             call.Refuse(new CallRefusal(denial));
             return CallStatus.Forbidden;

@@ -40,7 +40,10 @@ internal sealed class RoutedCall(
                 ShardCallFailure.NoSuchShard,
                 "the namespace lists its shards by name, so keys do not map to shards: specify the shard");
         }
-        LastReason = seen.Count == 0 ? "no server has sent the routing table yet" : "it has no owner";
+        LastReason = seen.Count == 0
+            ? "no server has sent the routing table yet. On a node, none does until StartAsync of every hosted service"
+                + " has returned"
+            : "it has no owner";
         await InTimeAsync(token => router.WaitForChangeAsync(seen, token), cancellationToken).ConfigureAwait(false);
     }
 

@@ -66,6 +66,6 @@ internal sealed class EntityGuards : IRequestGuards<EntityRequest>
     {
         var guard = new CallGuard(method is null ? hosted.Type.Name : $"{hosted.Type.Name}.{method.Name}");
         guard.Authorize(hosted.Class, method?.Declaration);
-        guards[(hosted.Type.Name, method?.Name ?? "")] = guard.Authorization.Count > 0 ? guard : null;
+        guards[(hosted.Type.Name, method?.Name ?? "")] = guard.HasPolicy ? guard : null;
     }
 }

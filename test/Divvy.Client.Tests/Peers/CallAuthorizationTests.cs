@@ -8,6 +8,7 @@ using Divvy.Client.Tests.EndToEnd;
 using Divvy.TestKit;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Authorization;
+using Microsoft.AspNetCore.Authorization.Infrastructure;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Divvy.Client.Tests.Peers;
@@ -36,23 +37,50 @@ public sealed class CallAuthorizationTests
 
         foreach (var caller in new[] { cluster.Caller(0), cluster.Caller(1) })
         {
-            (await MayAsync(caller, new Add(1))).ShouldBe(isUser);
-            (await MayAsync(caller, new AddAgain(1))).ShouldBe(isAnn);
-            (await MayAsync(caller, new Unheard())).ShouldBeTrue();
-            (await MayAsync(caller, true)).ShouldBeTrue();
+            (await MayAsync(cluster, caller, new Add(1))).ShouldBe(isUser);
+            (await MayAsync(cluster, caller, new AddAgain(1))).ShouldBe(isAnn);
+            (await MayAsync(cluster, caller, new Unheard())).ShouldBeTrue();
+            (await MayAsync(cluster, caller, true)).ShouldBeTrue();
         }
+    }
 
-        async Task<bool> MayAsync<T>(ShardCaller caller, T request)
+    [Fact]
+    public async Task Attribute_WithRequirementsOfItsOwn_IsEvaluated()
+    {
+        await using var cluster = await new GuardedCluster
         {
-            try
+            Configure = builder => builder.Services.AddAuthorization()
+                .AddShardCallHandler<bool, long>([NeedsRole("host")] (_, _, _) => new(1))
+                .AddShardCallHandler<char, long>([NeedsRole("king")] (_, _, _) => new(1)),
+        }.StartAsync();
+
+        foreach (var caller in new[] { cluster.Caller(0), cluster.Caller(1) })
+            (await MayAsync(cluster, caller, true), await MayAsync(cluster, caller, 'x')).ShouldBe((true, false));
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task Policy_ThatThrows_DeniesOnlyItsCalls_UntilItWorksAgain()
+    {
+        var isDown = true;
+        await using var cluster = await new GuardedCluster
+        {
+            Configure = builder =>
             {
-                return await caller.CallAsync<T, long>(cluster.Key, request) == 1;
-            }
-            catch (ShardCallException denial) when (denial is { Failure: ShardCallFailure.Forbidden, MayHaveRun: false })
-            {
-                return false;
-            }
-        }
+                builder.Services.AddAuthorizationBuilder()
+                    .AddPolicy("database", policy => policy.RequireAssertion(_ => !Volatile.Read(ref isDown) ? true : throw new IOException()));
+                builder.Services.AddShardCallHandler<bool, long>([Authorize("database")] (_, _, _) => new(1));
+                builder.Services.AddShardCallHandler<char, long>((_, _, _) => new(1));
+            },
+        }.StartAsync();
+        ShardCaller[] callers = [cluster.Caller(0), cluster.Caller(1)];
+
+        foreach (var caller in callers)
+            (await MayAsync(cluster, caller, true), await MayAsync(cluster, caller, 'x')).ShouldBe((false, true));
+        Volatile.Write(ref isDown, false);
+
+        foreach (var caller in callers)
+            await Eventually.Until(() => MayAsync(cluster, caller, true), "another evaluation");
     }
 
     [Theory]
@@ -92,6 +120,26 @@ public sealed class CallAuthorizationTests
         (rights with { Peer = null }).IsCurrent(verifier, time).ShouldBeFalse();
         time.Advance(TimeSpan.FromMinutes(5));
         rights.IsCurrent(verifier, time).ShouldBeFalse();
+    }
+
+    private static async Task<bool> MayAsync<T>(GuardedCluster cluster, ShardCaller caller, T request)
+    {
+        try
+        {
+            return await caller.CallAsync<T, long>(cluster.Key, request) == 1;
+        }
+        catch (ShardCallException denial) when (denial is { Failure: ShardCallFailure.Forbidden, MayHaveRun: false })
+        {
+            return false;
+        }
+    }
+
+    [AttributeUsage(AttributeTargets.Method)]
+    private sealed class NeedsRoleAttribute(string role) : Attribute, IAuthorizationRequirementData
+    {
+        public string Role => role;
+
+        public IEnumerable<IAuthorizationRequirement> GetRequirements() => [new ClaimsAuthorizationRequirement("divvy:role", [Role])];
     }
 
     [Authorize]

@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 
 namespace Divvy.Client.Calls.Server;
 
@@ -13,16 +14,18 @@ namespace Divvy.Client.Calls.Server;
 /// Thread-safe.</summary>
 /// <remarks>The principal is what the application's authentication makes of the request that opens the connection,
 /// plus the claims of the peer's credential. Those alone do not count as a login.</remarks>
-internal sealed class CallAuthorizer(IEnumerable<CallMethod> methods, IServiceProvider services, TimeProvider time)
-    : IHostedService
+internal sealed partial class CallAuthorizer(
+    IEnumerable<CallMethod> methods, IServiceProvider services, TimeProvider time) : IHostedService
 {
     private const string UserClaim = "divvy:user";
     private const string RoleClaim = "divvy:role";
 
+    /// <summary>The least time between two evaluations for one caller.</summary>
+    private static readonly TimeSpan leastLife = TimeSpan.FromSeconds(5);
+
     private readonly CallGuard[] guarded =
     [
-        .. methods.SelectMany(method => method.RequestGuards.Append(method))
-            .Where(guard => guard.Authorization.Count > 0),
+        .. methods.SelectMany(method => method.RequestGuards.Append(method)).Where(guard => guard.HasPolicy),
     ];
 
     /// <summary>Stops the application if a policy does not exist.</summary>
@@ -45,7 +48,11 @@ internal sealed class CallAuthorizer(IEnumerable<CallMethod> methods, IServicePr
         context.Request.Method = HttpMethods.Get;
         foreach (var (name, values) in request.Headers.NonValidated)
             context.Request.Headers[name] = values.ToArray();
-        return await AuthorizeAsync(context, peer).ConfigureAwait(false);
+        // The verdict is kept for all callers in this process, so a handler must not see the current user's request.
+        Task<CallerRights> verdict;
+        using (ExecutionContext.SuppressFlow())
+            verdict = Task.Run(() => AuthorizeAsOwnRequestAsync(context, peer));
+        return await verdict.ConfigureAwait(false);
     }
 
     public async Task<CallerRights> AuthorizeAsync(HttpContext context, PeerIdentity? peer)
@@ -54,24 +61,26 @@ internal sealed class CallAuthorizer(IEnumerable<CallMethod> methods, IServicePr
         var expiries = new List<DateTimeOffset?>();
         foreach (var method in guarded)
         {
-            var policy = await PolicyOfAsync(method).ConfigureAwait(false);
-            var user = new ClaimsPrincipal();
-            foreach (var scheme in await SchemesOfAsync(policy).ConfigureAwait(false))
+            try
             {
-                var login = await context.AuthenticateAsync(scheme).ConfigureAwait(false);
-                user.AddIdentities(login.Principal?.Identities ?? []);
-                expiries.Add(login.Ticket?.Properties.ExpiresUtc);
+                if (!await MeetsAsync(context, peer, method, expiries).ConfigureAwait(false))
+                    forbidden.Add(method);
             }
-            user.AddIdentity(IdentityOf(peer));
-            var verdict = await context.RequestServices.GetRequiredService<IAuthorizationService>()
-                .AuthorizeAsync(user, context, policy).ConfigureAwait(false);
-            if (!verdict.Succeeded)
+            catch (Exception failure) when (failure is not OutOfMemoryException)
+            {
+                // The connection also carries the calls that have other policies, or none.
                 forbidden.Add(method);
+                var logger = services.GetRequiredService<ILogger<CallAuthorizer>>().Escaped();
+                LogPolicyFailed(logger, failure, method.Name);
+            }
         }
         // A handler may accept a token for a while after its end; the connection would be useless.
-        var now = time.GetUtcNow();
-        return new CallerRights(peer, forbidden, expiries.Min() is { } end ? Max(end, now.AddSeconds(5)) : null);
+        var earliest = time.GetUtcNow() + leastLife;
+        return new(peer, forbidden, expiries.Min() is { } end ? Max(end, earliest) : null) { DeniesUntil = earliest };
     }
+
+    [LoggerMessage(LogLevel.Warning, "Failed to evaluate the authorization policy of {Guard}; it denies the caller.")]
+    private static partial void LogPolicyFailed(ILogger logger, Exception failure, string guard);
 
     private static DateTimeOffset Max(DateTimeOffset one, DateTimeOffset other) => one > other ? one : other;
 
@@ -86,13 +95,43 @@ internal sealed class CallAuthorizer(IEnumerable<CallMethod> methods, IServicePr
         return new([new Claim(UserClaim, peer.User), .. roles.Select(role => new Claim(RoleClaim, role))]);
     }
 
+    private Task<CallerRights> AuthorizeAsOwnRequestAsync(HttpContext context, PeerIdentity? peer)
+    {
+        services.GetService<IHttpContextAccessor>()?.HttpContext = context;
+        return AuthorizeAsync(context, peer);
+    }
+
+    /// <summary>It adds the ends of the caller's logins to a list.</summary>
+    private async Task<bool> MeetsAsync(
+        HttpContext context, PeerIdentity? peer, CallGuard method, List<DateTimeOffset?> expiries)
+    {
+        var policy = await PolicyOfAsync(method).ConfigureAwait(false);
+        var user = new ClaimsPrincipal();
+        foreach (var scheme in await SchemesOfAsync(policy).ConfigureAwait(false))
+        {
+            var login = await context.AuthenticateAsync(scheme).ConfigureAwait(false);
+            user.AddIdentities(login.Principal?.Identities ?? []);
+            expiries.Add(login.Ticket?.Properties.ExpiresUtc);
+        }
+        user.AddIdentity(IdentityOf(peer));
+        var verdict = await context.RequestServices.GetRequiredService<IAuthorizationService>()
+            .AuthorizeAsync(user, context, policy).ConfigureAwait(false);
+        return verdict.Succeeded;
+    }
+
     private async Task<AuthorizationPolicy> PolicyOfAsync(CallGuard method)
     {
         var policies = services.GetService<IAuthorizationPolicyProvider>() ?? throw new InvalidOperationException(
             $"The handler of call '{method.Name}' has [Authorize]: call builder.Services.AddAuthorization().");
         try
         {
-            return (await AuthorizationPolicy.CombineAsync(policies, method.Authorization).ConfigureAwait(false))!;
+            var combined = new AuthorizationPolicyBuilder();
+            if (method.Authorization.Count > 0
+                && await AuthorizationPolicy.CombineAsync(policies, method.Authorization).ConfigureAwait(false)
+                    is { } named)
+                combined.Combine(named);
+            var own = method.Requirements.SelectMany(attribute => attribute.GetRequirements());
+            return combined.AddRequirements([.. own]).Build();
         }
         catch (InvalidOperationException missing)
         {

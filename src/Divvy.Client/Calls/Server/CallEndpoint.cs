@@ -120,10 +120,12 @@ internal sealed class CallEndpoint : IPeerEndpoint, IDisposable
     public void CountCalls(int change) => Interlocked.Add(ref calls, change);
 
     /// <summary>What a caller in this process may call: the same as if the owner were another instance.</summary>
-    public async ValueTask<CallerRights> AuthorizeLocalAsync()
+    /// <param name="wasDenied">The last verdict has denied the call.</param>
+    public async ValueTask<CallerRights> AuthorizeLocalAsync(bool wasDenied = false)
     {
-        if (localRights?.IsCurrent(Host.Verifier, Time) == true)
-            return localRights;
+        if (localRights is { } known && known.IsCurrent(Host.Verifier, Time)
+            && !(wasDenied && known.AreDenialsOutdated(Time)))
+            return known;
         var self = Host.Verifier.Verify(Host.Verifier.Credential.ProofFor(PeerPurpose.Connect));
         return localRights = await Authorizer!.AuthorizeLocalAsync(self, Options, Host.Options.Address)
             .ConfigureAwait(false);

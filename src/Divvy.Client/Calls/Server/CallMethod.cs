@@ -57,7 +57,7 @@ internal sealed class CallMethod<TRequest, TReply>(IShardCallHandler<TRequest, T
 
     public override IReadOnlyList<CallGuard> RequestGuards => Guards?.All ?? [];
 
-    public bool IsGuarded => Authorization.Count > 0 || RequestGuards.Count > 0;
+    public bool IsGuarded => HasPolicy || RequestGuards.Count > 0;
 
     /// <summary>Checks only the policies, which is enough for a caller in the process of a host.</summary>
     public string? FindDenial(CallerRights rights, bool isForwarded, TRequest request)

@@ -8,6 +8,10 @@ namespace Divvy.Client.Calls.Server;
 /// <param name="Expires">When its login to the application ends; null: it has none, or that does not end.</param>
 internal sealed record CallerRights(PeerIdentity? Peer, IReadOnlySet<CallGuard> Forbidden, DateTimeOffset? Expires)
 {
+    /// <summary>A call that is denied after this time has the policies evaluated again, because a login or a handler
+    /// can have failed for a passing reason. Null: nothing could change the verdict.</summary>
+    public DateTimeOffset? DeniesUntil { get; init; }
+
     private string Subject => $"the caller (user '{Peer?.User}' of the servers)";
 
     /// <summary>False: the caller has to connect again.</summary>
@@ -15,9 +19,11 @@ internal sealed record CallerRights(PeerIdentity? Peer, IReadOnlySet<CallGuard> 
         (Peer is null ? verifier.AcceptsOlderPeers : !Peer.Key.IsRetired)
         && (Expires is null || time.GetUtcNow() < Expires);
 
+    public bool AreDenialsOutdated(TimeProvider time) => Forbidden.Count > 0 && time.GetUtcNow() >= DeniesUntil;
+
     /// <summary>An instance that forwards a call has checked its caller already.</summary>
     public bool Allows(CallGuard guard, bool isForwarded) =>
-        guard.Authorization.Count == 0 || !Forbidden.Contains(guard) || (isForwarded && Peer is { IsHost: true });
+        !guard.HasPolicy || !Forbidden.Contains(guard) || (isForwarded && Peer is { IsHost: true });
 
     public string DescribeForbidden(CallGuard guard) => guard is CallMethod
         ? $"{Subject} does not meet the handler's authorization policy"

@@ -213,16 +213,19 @@ internal sealed class ServerConnection : InboundConnection, ITicked
 
     private bool TryForbid(uint number, CallMethod method, bool isForwarded, ReadOnlySpan<byte> payload)
     {
-        if (!rights.IsCurrent(Host.Verifier, Door.Time))
+        if (rights.IsCurrent(Host.Verifier, Door.Time))
         {
-            // The caller retries on a new connection, with the credentials that it has now.
-            Writer.Write(FrameKind.Goodbye, 0, default, default);
-            Refuse(number, CallStatus.NotExecuted, new CallRefusal("the credentials of its connection have expired"));
-            return true;
+            if (method.FindDenial(rights, isForwarded, payload, Door.Options.Serializer) is not { } denial)
+                return false;
+            if (!rights.AreDenialsOutdated(Door.Time))
+            {
+                Refuse(number, CallStatus.Forbidden, new CallRefusal(denial));
+                return true;
+            }
         }
-        if (method.FindDenial(rights, isForwarded, payload, Door.Options.Serializer) is not { } denial)
-            return false;
-        Refuse(number, CallStatus.Forbidden, new CallRefusal(denial));
+        // The caller retries on a new connection, with the credentials that it has now.
+        Writer.Write(FrameKind.Goodbye, 0, default, default);
+        Refuse(number, CallStatus.NotExecuted, new CallRefusal("the credentials of its connection have expired"));
         return true;
     }
 

@@ -31,8 +31,8 @@ internal static class ChildRows
             var after = ChildrenOf(navigation);
             var hasAdded = !after.IsSubsetOf(before);
             // Entity Framework deletes replaced children only if their relationship is required and cascades.
-            if (navigation.Metadata is INavigation { ForeignKey: var key } && !DeletesOrphans(key)
-                && (hasAdded || key.DependentToPrincipal is null))
+            if (navigation.Metadata is INavigation { IsOnDependent: false, ForeignKey: var key } && !DeletesOrphans(key)
+                && (hasAdded || key.IsRequired || key.DependentToPrincipal is null))
                 Remove(row.Context, before.Where(child => !after.Contains(child)));
         }
     }
@@ -74,7 +74,8 @@ internal static class ChildRows
     /// <summary>Adds the rows that are loaded from now on, as by a lazy-loading proxy, until it is disposed.</summary>
     public static IDisposable NoteQueried(DbContext context, HashSet<object> known) => new QueriedRows(context, known);
 
-    /// <summary>The navigations to children that a row and its loaded descendants have, with their paths.</summary>
+    /// <summary>The navigations of a row and its loaded descendants, with their paths: those to children, and those to
+    /// other rows that they refer to.</summary>
     public static List<(NavigationEntry Entry, string Path)> NavigationsBelow(EntityEntry row)
     {
         HashSet<object> seen = new([row.Entity], ReferenceEqualityComparer.Instance);
@@ -89,7 +90,7 @@ internal static class ChildRows
         return all;
 
         static IEnumerable<(NavigationEntry Entry, string Path)> NavigationsOf(EntityEntry entry, string prefix) =>
-            entry.Navigations.Where(one => one.Metadata is ISkipNavigation || IsToChild(one.Metadata))
+            entry.Navigations.Where(one => one.Metadata is ISkipNavigation || IsToChild(one.Metadata) || Refers(one))
                 .Select(one => (one, prefix + one.Metadata.Name));
     }
 
@@ -139,6 +140,12 @@ internal static class ChildRows
 
     private static bool DeletesOrphans(IForeignKey key) =>
         key is { IsRequired: true, DeleteBehavior: DeleteBehavior.Cascade or DeleteBehavior.ClientCascade };
+
+    /// <summary>Whether a foreign key names a row that its navigation lacks.</summary>
+    private static bool Refers(NavigationEntry navigation) =>
+        navigation.Metadata is INavigation { IsOnDependent: true, ForeignKey: { IsOwnership: false } key }
+        && navigation.CurrentValue is null
+        && key.Properties.All(property => navigation.EntityEntry.Property(property).CurrentValue is not null);
 
     private static bool IsToChild(INavigationBase navigation) =>
         navigation is INavigation { IsOnDependent: false, ForeignKey.IsOwnership: false };

@@ -97,6 +97,8 @@ internal sealed class RowMapper<TState, TRow>(
         {
             var row = rows.Create(id);
             update(row, one.Change.State);
+            // A mapper can have copied a member of the state over it.
+            rows.SetKey(row, id);
             context.Add(row);
             return;
         }

@@ -85,9 +85,11 @@ internal sealed class RowSet<TRow>
     public TRow Create(object id)
     {
         var row = (TRow)RowFactory.Create(context, type, id);
-        context.Entry(row).Property(key).CurrentValue = id;
+        SetKey(row, id);
         return row;
     }
+
+    public void SetKey(TRow row, object id) => context.Entry(row).Property(key).CurrentValue = id;
 
     /// <summary>Loads what the mapping would load lazily. Unlike an include, that follows the query filters.</summary>
     private async Task LoadLazyAsync(TRow row, CancellationToken cancellationToken)

@@ -69,6 +69,42 @@ public sealed class ProjectedChildTests : IDisposable
         (await AskAsync("SELECT (SELECT count(*) FROM Kid) + (SELECT count(*) FROM Detail)")).ShouldBe("0");
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Reference_WhoseKeyIsInTheRow_IsKeptOrCleared(bool isLazy)
+    {
+        await using var target = await StartAsync<Letter>(
+            _ => { },
+            (row, notes) =>
+            {
+                row.Seat = notes is ["none"] ? null : row.Seat ?? new() { Id = notes[0] };
+                row.Seat?.Position += 1;
+            },
+            isLazy: isLazy);
+
+        await target.ApplyAsync("a=x");
+        await target.ApplyAsync("a=y");
+        (await AskAsync(Places)).ShouldBe("x2");
+        await target.ApplyAsync("a=none");
+
+        (await AskAsync("SELECT count(SeatId) FROM Letter")).ShouldBe("0");
+        (await AskAsync(Places)).ShouldBe("x2");
+    }
+
+    [Fact]
+    public async Task RequiredChildren_WhoseDeletionIsRestricted_CanAllBeRemoved()
+    {
+        await using var target = await StartAsync<Invoice>(
+            model => model.Entity<Invoice>().HasMany(row => row.Lines).WithOne(line => line.Invoice).IsRequired().OnDelete(DeleteBehavior.Restrict),
+            (row, notes) => row.Lines = notes is ["none"] ? [] : [new()]);
+        await target.ApplyAsync("a=one");
+
+        await target.ApplyAsync("a=none");
+
+        (await AskAsync("SELECT count(*) FROM InvoiceLine")).ShouldBe("0");
+    }
+
     [Fact]
     public async Task ManyToMany_ThatIsCleared_LosesItsLinksOnly()
     {
@@ -371,6 +407,27 @@ public sealed class ProjectedChildTests : IDisposable
         public ICollection<Tree> Branches { get; } = [];
 
         public int Count() => 1 + Branches.Sum(branch => branch.Count());
+    }
+
+    public class Letter
+    {
+        public string Id { get; set; } = "";
+
+        public virtual Seat? Seat { get; set; }
+    }
+
+    public sealed class Invoice
+    {
+        public required string Id { get; init; }
+
+        public List<InvoiceLine> Lines { get; set; } = [];
+    }
+
+    public sealed class InvoiceLine
+    {
+        public int Id { get; set; }
+
+        public Invoice? Invoice { get; set; }
     }
 
     public class Hall

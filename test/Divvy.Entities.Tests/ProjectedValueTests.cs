@@ -158,6 +158,34 @@ public sealed class ProjectedValueTests(Postgres postgres) : IClassFixture<Postg
     }
 
     [InstalledFact("initdb")]
+    public async Task PublicFields_AndListsOfBytes_KeepTheirValues()
+    {
+        await postgres.AskAsync("CREATE TABLE fielded (id text PRIMARY KEY, bytes bytea, count int)");
+        await using var target = TargetOf("fielded", _ => new RowWithField([1, 2]) { Count = 3 });
+
+        await target.ApplyAsync("a=");
+
+        (await postgres.AskAsync("SELECT encode(bytes, 'hex'), count FROM fielded")).ShouldBe("0102|3");
+    }
+
+    [InstalledFact("initdb")]
+    public async Task NestedComposites_AndWholeDecimals_KeepTheirValues()
+    {
+        await postgres.AskAsync("""
+            CREATE TYPE spot AS (lat numeric, notes jsonb);
+            CREATE TYPE route AS (start_spot spot, stops spot[]);
+            CREATE TABLE nested (id text PRIMARY KEY, way route, cents bigint)
+            """);
+        var spot = new { Lat = 1.5, Notes = new { IsOpen = true } };
+        await using var target = TargetOf("nested", _ => new { Way = new { StartSpot = spot, Stops = new[] { spot } }, Cents = 12.50m * 100 });
+
+        await target.ApplyAsync("a=");
+
+        (await postgres.AskAsync("SELECT (way).start_spot.lat, (way).stops[1].lat, (way).start_spot.notes, cents FROM nested"))
+            .ShouldBe("""1.5|1.5|{"IsOpen": true}|1250""");
+    }
+
+    [InstalledFact("initdb")]
     public async Task Time_WithAnOffset_ReachesItsRowThroughEntityFramework()
     {
         var due = new DateTimeOffset(2027, 1, 4, 9, 0, 0, TimeSpan.FromHours(9));
@@ -299,5 +327,10 @@ public sealed class ProjectedValueTests(Postgres postgres) : IClassFixture<Postg
 
         [JsonIgnore]
         public int Ignored { get; }
+    }
+
+    private sealed record RowWithField(List<byte> Bytes)
+    {
+        public int Count;
     }
 }

@@ -57,6 +57,8 @@ internal sealed class ColumnValues(RowShape shape, NpgsqlParameterCollection par
         (float, "float4") or (double, "float8") => (value, column),
         (DateOnly, "date") or (TimeOnly, "time") or (TimeSpan, "interval" or "time") => (value, column),
         (ReadOnlyMemory<byte> bytes, "bytea") => (bytes.ToArray(), column),
+        (Memory<byte> bytes, "bytea") => (bytes.ToArray(), column),
+        (IEnumerable<byte> bytes, "bytea") => (bytes.ToArray(), column),
         (DateTimeOffset time, "timestamptz") => (time.UtcDateTime, column),
         (DateTimeOffset time, "timestamp") => (WithoutZone(time.UtcDateTime), column),
         (DateTime { Kind: not DateTimeKind.Unspecified } time, "timestamptz") => (time.ToUniversalTime(), column),
@@ -67,6 +69,11 @@ internal sealed class ColumnValues(RowShape shape, NpgsqlParameterCollection par
     /// <summary>PostgreSQL would read the days of a duration as a fraction, and ignore the offset of a time.</summary>
     private (object? Value, string Type) ConvertJson(JsonElement json, string column)
     {
+        // The text of a whole number can have decimal places, which an integer type does not parse.
+        if (column is "int2" or "int4" or "int8" && json.ValueKind is JsonValueKind.Number
+            && json.TryGetDecimal(out var number) && decimal.IsInteger(number)
+            && (number != 0 || json.GetDouble() == 0))
+            return (number, "numeric");
         if (json.ValueKind is not (JsonValueKind.String or JsonValueKind.Null))
             return (json.GetRawText(), "text");
         var text = json.GetString();
@@ -118,7 +125,7 @@ internal sealed class ColumnValues(RowShape shape, NpgsqlParameterCollection par
     /// <summary>PostgreSQL matches the members of a JSON object to the fields of a composite type.</summary>
     private string AddStructure(object value, TableColumn column)
     {
-        var json = AddParameter(shape.ToComposite(value), "jsonb");
+        var json = AddParameter(shape.ToComposite(value, column), "jsonb");
         return $"(SELECT v FROM jsonb_to_record(jsonb_build_object('v', {json})) AS r (v {column.Type}))";
     }
 

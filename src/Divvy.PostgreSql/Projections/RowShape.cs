@@ -37,6 +37,7 @@ internal sealed class RowShape
             // A private field can refer to the object's parent.
             ReferenceHandler = ReferenceHandler.IgnoreCycles,
             Converters = { new JsonStringEnumConverter(), new ByteaConverter() },
+            InferClosedTypePolymorphism = (store as JsonCallSerializer)?.Options.InferClosedTypePolymorphism == true,
         };
         var intervals = new JsonSerializerOptions(plain) { Converters = { new IntervalConverter() } };
         var converters = (store as JsonCallSerializer)?.Options.Converters ?? [];
@@ -48,8 +49,9 @@ internal sealed class RowShape
 
         json = StateResolver.ExtendForExport(plain);
         composites = StateResolver.ExtendForExport(intervals);
-        // The columns are the row's properties, and not its private fields.
-        type = StateResolver.WithFallback(plain).GetTypeInfo(row);
+        // The columns are the row's properties and public fields. A tuple has only fields, whose names say nothing.
+        var hasProperties = StateResolver.WithFallback(plain).GetTypeInfo(row).Properties.Count > 0;
+        type = StateResolver.WithFallback(new(plain) { IncludeFields = hasProperties }).GetTypeInfo(row);
         properties = [.. type.Properties.Where(property => property.Get is not null)];
     }
 
@@ -62,22 +64,31 @@ internal sealed class RowShape
         JsonSerializer.SerializeToElement(value, json.GetTypeInfo(value.GetType()));
 
     /// <summary>JSON whose members PostgreSQL parses as the fields of a composite type.</summary>
-    public string ToComposite(object value)
+    public string ToComposite(object value, TableColumn column)
     {
         var node = JsonSerializer.SerializeToNode(value, composites.GetTypeInfo(value.GetType()));
-        foreach (var members in (node is JsonArray list ? [.. list] : new[] { node }).OfType<JsonObject>())
-            AddSpellings(members);
+        AddSpellings(node, "", column);
         return node?.ToJsonString() ?? "null";
     }
 
-    /// <summary>PostgreSQL matches names exactly, and skips the members that it does not know.</summary>
-    private static void AddSpellings(JsonObject members)
+    /// <summary>PostgreSQL matches names exactly, and skips the members that it does not know. A field of another type,
+    /// such as <c>jsonb</c>, keeps its members as they are.</summary>
+    private static void AddSpellings(JsonNode? node, string path, TableColumn column)
     {
+        if (!column.Composites.Contains(path))
+            return;
+        foreach (var element in node as JsonArray ?? [])
+            AddSpellings(element, path, column);
+        if (node is not JsonObject members)
+            return;
         foreach (var (name, value) in members.ToList())
         {
             members.TryAdd(name.ToLowerInvariant(), value?.DeepClone());
             members.TryAdd(JsonNamingPolicy.SnakeCaseLower.ConvertName(name), value?.DeepClone());
         }
+
+        foreach (var (name, value) in members)
+            AddSpellings(value, $"{path}/{name}", column);
     }
 
     private object? ValueOf(object row, JsonPropertyInfo property)

@@ -20,7 +20,17 @@ internal sealed record TableColumn
                 SELECT FROM pg_depend WHERE objid = indexrelid AND refobjid = c.oid AND refobjsubid = a.attnum))),
             EXISTS (SELECT FROM pg_constraint WHERE confrelid = c.oid AND a.attnum = ANY (confkey)),
             t.typname IN ('text', 'varchar')
-                AND EXISTS (SELECT FROM pg_collation WHERE oid = a.attcollation AND collisdeterministic)
+                AND EXISTS (SELECT FROM pg_collation WHERE oid = a.attcollation AND collisdeterministic),
+            ARRAY(
+                WITH RECURSIVE fields AS (
+                    SELECT ''::text COLLATE "C" AS path, t.oid
+                    UNION ALL
+                    SELECT concat_ws('/', path, f.attname),
+                        coalesce(f.atttypid, CASE p.typtype WHEN 'd' THEN p.typbasetype ELSE p.typelem END)
+                    FROM fields JOIN pg_type AS p USING (oid)
+                    LEFT JOIN pg_attribute AS f ON f.attrelid = p.typrelid AND f.attnum > 0 AND NOT f.attisdropped
+                    WHERE p.typtype IN ('c', 'd') OR p.typcategory = 'A')
+                SELECT path FROM fields JOIN pg_type AS p USING (oid) WHERE p.typtype = 'c')
         FROM types JOIN pg_type AS t ON t.oid = types.oid AND t.typtype <> 'd' AND t.typcategory <> 'A'
         JOIN pg_class AS c ON c.oid = $1::regclass JOIN pg_namespace AS n ON n.oid = c.relnamespace
         JOIN pg_attribute AS a ON a.attrelid = c.oid AND a.attnum = types.attnum
@@ -46,6 +56,9 @@ internal sealed record TableColumn
     public bool IsArray { get; init; }
 
     public bool IsComposite { get; init; }
+
+    /// <summary>The paths of the composite values in it, such as <c>/address/place</c>. Its own is empty.</summary>
+    public string[] Composites { get; init; } = [];
 
     public bool IsRequired { get; init; }
 
@@ -84,5 +97,6 @@ internal sealed record TableColumn
         IsUnique = row.GetBoolean(9),
         IsReferenced = row.GetBoolean(10),
         IsExactText = row.GetBoolean(11),
+        Composites = row.GetFieldValue<string[]>(12),
     };
 }

@@ -26,8 +26,11 @@ internal static class HarmlessCode
             or IAddressOfOperation or IUsingOperation or IUsingDeclarationOperation
             or IInterpolatedStringHandlerCreationOperation or IDeconstructionAssignmentOperation => false,
         IVariableDeclaratorOperation declarator => !declarator.Symbol.IsRef,
+        ICompoundAssignmentOperation compound => IsOwnVariable(compound.Target)
+            && ReturnsNewValue(compound.OperatorMethod)
+            && IsOfFramework(compound.InConversion.MethodSymbol) && IsOfFramework(compound.OutConversion.MethodSymbol),
         IAssignmentOperation assignment => IsOwnVariable(assignment.Target),
-        IIncrementOrDecrementOperation step => IsOwnVariable(step.Target),
+        IIncrementOrDecrementOperation step => IsOwnVariable(step.Target) && ReturnsNewValue(step.OperatorMethod),
         IArgumentOperation argument => argument.Parameter?.RefKind == RefKind.None || IsOwnVariable(argument.Value),
         IInvocationOperation call => OnlyReads(call.TargetMethod),
         IPropertyReferenceOperation property => IsPlain(property.Property),
@@ -53,6 +56,7 @@ internal static class HarmlessCode
     {
         IAssignmentOperation assignment => assignment.Target == operation,
         IArgumentOperation argument => argument.Parameter?.RefKind != RefKind.None,
+        IInvocationOperation call when call.Instance == operation => MayChangeItsStruct(call.TargetMethod),
         IIncrementOrDecrementOperation or ITupleOperation or IAddressOfOperation => true,
         _ => operation.Syntax.Parent is RefExpressionSyntax,
     };
@@ -71,11 +75,20 @@ internal static class HarmlessCode
             Parent.Parent.Parent: not IMemberInitializerOperation,
         };
 
+    /// <summary>An operator that is not static changes the object that a variable refers to.</summary>
+    private static bool ReturnsNewValue(IMethodSymbol? method) => method is null or { IsStatic: true }
+        && IsOfFramework(method);
+
     private static bool OnlyReads(IMethodSymbol method) =>
-        IsOfFramework(method)
+        IsOfFramework(method) && !MayChangeItsStruct(method)
         && ((IsSimple(method.ContainingType) && !method.Parameters.Any(IsBuffer))
             || readingTypes.Contains(method.ContainingType.Name)
             || (method.ContainingType.TypeKind != TypeKind.Interface && readingMethods.Contains(method.Name)));
+
+    /// <summary>As <c>Rectangle.Inflate</c> does.</summary>
+    private static bool MayChangeItsStruct(IMethodSymbol method) =>
+        method is { IsStatic: false, IsReadOnly: false, ReturnsVoid: true, MethodKind: MethodKind.Ordinary }
+        && method.ContainingType is { TypeKind: TypeKind.Struct, IsReadOnly: false };
 
     private static bool IsBuffer(IParameterSymbol parameter) =>
         parameter.Type.Name == "Span" || (parameter.Type is IArrayTypeSymbol && !parameter.IsParams);

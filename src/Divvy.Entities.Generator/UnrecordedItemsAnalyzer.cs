@@ -5,7 +5,8 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace Divvy.Entities.Generator;
 
-/// <summary>Finds the collections whose types <see cref="StoredItems"/> cannot record.</summary>
+/// <summary>Finds the collections whose types or names <see cref="StoredItems"/> cannot record, or whose former
+/// member cannot be emptied.</summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 public sealed class UnrecordedItemsAnalyzer : DiagnosticAnalyzer
 {
@@ -15,8 +16,19 @@ public sealed class UnrecordedItemsAnalyzer : DiagnosticAnalyzer
             + " call {1} with the type itself",
         DiagnosticSeverity.Warning);
 
+    private static readonly DiagnosticDescriptor unnamed = EntityRules.Rule(
+        "DIVVY016", "The name of a collection is not recorded",
+        "The name of this collection comes from {0}, so renaming it would leave its items behind: pass a constant",
+        DiagnosticSeverity.Warning);
+
+    private static readonly DiagnosticDescriptor unmoved = EntityRules.Rule(
+        "DIVVY016", "The former items of a collection cannot be moved",
+        "This collection must empty its former member, which it cannot do with a copy, an array or an immutable"
+            + " collection: pass a List or a Dictionary of the state itself",
+        DiagnosticSeverity.Warning);
+
     public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } =
-        ImmutableArray.Create(unrecorded);
+        ImmutableArray.Create(unrecorded, unnamed, unmoved);
 
     public override void Initialize(AnalysisContext context)
     {
@@ -27,15 +39,45 @@ public sealed class UnrecordedItemsAnalyzer : DiagnosticAnalyzer
 
     private static void Check(OperationAnalysisContext context)
     {
-        var method = ((IInvocationOperation)context.Operation).TargetMethod;
+        var call = (IInvocationOperation)context.Operation;
+        var method = call.TargetMethod;
         if (method.Name is not ("GetList" or "GetDictionary")
             || !EntityClass.Is(method.ContainingType, EntityClass.Library, "Entity"))
             return;
-        if (method.TypeArguments.SelectMany(ParametersOfMethodsIn).FirstOrDefault() is not { } open)
-            return;
-        var place = context.Operation.Syntax.GetLocation();
-        context.ReportDiagnostic(Diagnostic.Create(unrecorded, place, open.Name, method.Name));
+        var place = call.Syntax.GetLocation();
+        if (method.TypeArguments.SelectMany(ParametersOfMethodsIn).FirstOrDefault() is { } open)
+            context.ReportDiagnostic(Diagnostic.Create(unrecorded, place, open.Name, method.Name));
+        var name = call.Arguments.FirstOrDefault(argument => argument.Parameter?.Ordinal == 0)?.Value;
+        if (name?.DescendantsAndSelf().Select(FindNameInCode).FirstOrDefault(one => one is not null) is { } source)
+            context.ReportDiagnostic(Diagnostic.Create(unnamed, place, source.Name));
+        if (call.Arguments.Any(argument => argument.Parameter?.Ordinal == 1 && CannotBeEmptied(argument.Value)))
+            context.ReportDiagnostic(Diagnostic.Create(unmoved, place));
     }
+
+    private static bool CannotBeEmptied(IOperation former) => former switch
+    {
+        IConversionOperation conversion => CannotBeEmptied(conversion.Operand),
+        IInvocationOperation call => call.TargetMethod.ContainingType is { Name: "Enumerable" },
+        IObjectCreationOperation or ICollectionExpressionOperation or { Type: IArrayTypeSymbol } => true,
+        _ => former.Type?.ContainingNamespace?.ToString() == "System.Collections.Immutable",
+    };
+
+    /// <summary>A symbol whose text is written in the code, although it is no constant string.</summary>
+    private static ISymbol? FindNameInCode(IOperation part) => part switch
+    {
+        { Parent: INameOfOperation } => null,
+        IFieldReferenceOperation { Field: { IsStatic: true, IsReadOnly: true } field }
+            when field.Type.SpecialType == SpecialType.System_String => field,
+        IFieldReferenceOperation
+        {
+            Field: { ContainingType.TypeKind: TypeKind.Enum } member,
+            Parent: IInterpolationOperation or IInvocationOperation,
+        } => member,
+        IParameterReferenceOperation { Parameter: var parameter }
+            when parameter.GetAttributes().Any(one => one.AttributeClass?.Name == "CallerMemberNameAttribute") =>
+            parameter,
+        _ => null,
+    };
 
     private static IEnumerable<ITypeSymbol> ParametersOfMethodsIn(ITypeSymbol type) => type switch
     {

@@ -320,6 +320,10 @@ public sealed class GeneratorTests
     [InlineData(false, "return State.Items.Sum(_ => State.Number = 1);")]
     [InlineData(false, "return new S { Items = State.Items }.Items.RemoveAll(_ => true);")]
     [InlineData(false, "return Helper();")]
+    [InlineData(false, "var same = State; same += 1; return same.Number;")]
+    [InlineData(false, "State.Box.Inflate(1, 1); return 0;")]
+    [InlineData(false, "var same = State; same++; return same.Number;")]
+    [InlineData(true, "var number = State.Number; number += 1; return ++number;")]
     public void ReadOnlyMethod_IsPure_OnlyIfItCannotChangeTheState(bool isPure, string body)
     {
         var source = $$"""
@@ -329,6 +333,9 @@ public sealed class GeneratorTests
                 public int Field;
                 public int Number { get; set; }
                 public int Lazy => Number++;
+                public System.Drawing.Rectangle Box;
+                public void operator +=(int more) => Number += more;
+                public void operator ++() => Number++;
                 public List<int> Items { get; set; } = [];
                 public Dictionary<string, string> Names { get; set; } = [];
             }

@@ -125,6 +125,22 @@ public sealed class ParallelChangeTests
         found.ShouldHaveSingleItem().GetMessage().ShouldContain("type parameter T");
     }
 
+    [Theory]
+    [InlineData("GetList<int>(Fixed);", 1)]
+    [InlineData("GetList<int>($\"{DayOfWeek.Monday}\");", 1)]
+    [InlineData("object Open([System.Runtime.CompilerServices.CallerMemberName] string name = \"\") => GetList<int>(name); Open();", 1)]
+    [InlineData("GetList<int>(nameof(DayOfWeek.Monday)); GetList<int>($\"day-{all[0]}\"); GetList<int>(Key);", 0)]
+    public async Task Collection_WhoseNameIsInTheCodeButNoConstant_IsReported(string body, int expected) =>
+        (await FindAsync(body, "DIVVY016")).Count.ShouldBe(expected);
+
+    [Theory]
+    [InlineData("GetList(\"a\", State.Items.ToList());", 1)]
+    [InlineData("GetList<int>(\"a\", [.. State.Items]);", 1)]
+    [InlineData("int[] array = []; GetList(\"a\", array);", 1)]
+    [InlineData("GetList(\"a\", State.Items); GetList(\"b\", State.Child?.Items);", 0)]
+    public async Task Collection_WhoseFormerMemberCannotBeEmptied_IsReported(string body, int expected) =>
+        (await FindAsync(body, "DIVVY016")).Count.ShouldBe(expected);
+
     private static async Task<List<Diagnostic>> FindAsync(string body, string id = "DIVVY014")
     {
         var source = $$"""
@@ -142,6 +158,7 @@ public sealed class ParallelChangeTests
             public class E : Effect { private int count; public Task M() => Task.Run(() => count++); }
             public class A : Entity<S>
             {
+                private static readonly string Fixed = "fixed";
                 private EntityList<int> Log => GetList<int>("log");
                 private EntityDictionary<int, int> Prices => GetDictionary<int, int>("prices");
                 public int Read() => State.Sum > 0 ? Read() : 0;

@@ -29,7 +29,7 @@ public sealed class MemberChangeTests
     {
         var stored = cluster.Deploy<Stage>(CamelCase).Write(Stage.InProgress);
 
-        cluster.Reject<RenamedStage>(CamelCase).Remedy.ShouldContain("""[JsonStringEnumMemberName("inProgress")]""");
+        cluster.Reject<RenamedStage>(CamelCase).Remedy.ShouldContain("""[JsonStringEnumMemberName("inProgress")]""", Case.Sensitive);
         cluster.Reject<MisspelledStage>(CamelCase).Remedy.ShouldContain("Keep the names");
         cluster.Deploy<SpelledStage>(CamelCase).Read(stored).ShouldBe(SpelledStage.Running);
 

@@ -45,6 +45,26 @@ public sealed class PlaceChangeTests
     }
 
     [Fact]
+    public void Collection_ThatNoLongerTakesOverItsMember_IsRejected()
+    {
+        var state = new StoredPlace(PlaceKind.State, "Hive") { Type = typeof(List<int>) };
+        var items = new StoredPlace(PlaceKind.Items, "Hive", "frames") { Type = typeof(int), Format = "list" };
+        Deploy(state, items with { EmptiesMember = true }).ShouldBeEmpty();
+
+        Deploy(state, items).ShouldContain("The collection Hive.frames no longer takes over a member of the state");
+    }
+
+    [Fact]
+    public void Class_WithItems_ThatGetsAState_IsRejected()
+    {
+        var state = new StoredPlace(PlaceKind.State, "Hive");
+        var items = new StoredPlace(PlaceKind.Items, "Hive", "frames") { Type = typeof(int), Format = "list" };
+        Deploy(state, items).ShouldBeEmpty();
+
+        Deploy(state with { Type = typeof(Apiary) }, items).ShouldContain("Hive has got a state");
+    }
+
+    [Fact]
     public void Collection_ThatTakesOverAMemberWithAComparer_IsRejected()
     {
         var state = new StoredPlace(PlaceKind.State, "Hive") { Type = typeof(Apiary) };
@@ -54,6 +74,20 @@ public sealed class PlaceChangeTests
         Deploy(state, items with { EmptiesMember = true })
             .ShouldContain("The collection Hive.stock compares keys exactly, and may take over Apiary.stock, which has a comparer");
         Deploy(state, items, items with { Name = "notes", Type = typeof(string), EmptiesMember = true }).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public void Caller_WithAnArgumentFromBeforeARename_HasAConflict()
+    {
+        var former = Method() with { Members = [new StoredMember("dose", typeof(Dose), false)], IsTransient = true };
+        var caller = new NamespaceShapes(new());
+        caller.Declare(() => [former]);
+        Deploy(former).ShouldBeEmpty();
+        Deploy(former with { Members = [new StoredMember("dose", typeof(RenamedDose), false)] }).ShouldBeEmpty();
+
+        var conflicts = CallerCheck.FindConflicts(ShapeIndex.Of(caller.ApplicantOf(0, "").Build), record, record.Unfold());
+
+        conflicts.Values.ShouldHaveSingleItem().ShouldContain("disagree about 'mg'");
     }
 
     private static StoredPlace Method(params string[] parameters) =>
@@ -68,6 +102,10 @@ public sealed class PlaceChangeTests
         record = verdict.Record;
         return string.Concat(ShapeChange.Describe(verdict.Changes));
     }
+
+    public sealed record Dose(int Mg);
+
+    public sealed record RenamedDose(int Amount);
 
     public sealed class Apiary
     {

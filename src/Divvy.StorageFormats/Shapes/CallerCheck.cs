@@ -11,9 +11,10 @@ internal static class CallerCheck
         var comparisons = versions.Select(version => ShapeComparison.Of(caller, version)).ToList();
         var migrated = record.Versions.SelectMany(version => version.MigratedMembers).ToHashSet();
         var accepted = record.Versions.SelectMany(version => version.Changes.Accepted).ToHashSet();
-        // A place that agrees with any recorded version has changed only in steps that were checked.
+        // A stored place that agrees with any recorded version has changed only in steps that were checked.
         var agreeing = comparisons.SelectMany(comparison => comparison.Places)
-            .Where(one => FindRename(one.Root.Collect()) is null).Select(one => one.Place.Id).ToHashSet();
+            .Where(one => !one.Place.IsTransient && FindRename(one.Root.Collect()) is null)
+            .Select(one => one.Place.Id).ToHashSet();
         Dictionary<string, string> conflicts = [];
         foreach (var index in record.Running)
         {

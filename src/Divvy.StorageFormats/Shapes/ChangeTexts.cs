@@ -158,6 +158,9 @@ internal static class ChangeTexts
     {
         { Kind: DifferenceKind.ReusedName or DifferenceKind.ReusedPosition } =>
             "If those values still mean the same, or none is left",
+        { Kind: DifferenceKind.WasComputed } => "If its default is right for those values, or none is left",
+        { Kind: DifferenceKind.UnmovedItems } => "If every entity has had a turn that moved its items",
+        { Kind: DifferenceKind.GainedState } => "If an empty object is read as the initial state",
         { Kind: DifferenceKind.MergedElements } => "If no two elements differ only in that member",
         { Kind: DifferenceKind.DropsMark } => "If the migration only adds members, and leaves the others as they are",
         { Kind: DifferenceKind.OtherSource } => "If that conversion is right for these values too",
@@ -191,6 +194,11 @@ internal static class ChangeTexts
             DifferenceKind.GainedRule => $"{subject} now {difference.Details.Read}",
             DifferenceKind.ReusedName =>
                 $"{subject} has the new member '{member}', and would read what an earlier one of that name has stored",
+            DifferenceKind.WasComputed =>
+                $"{subject}.{member} is no longer computed, and values from before it was added would get its default",
+            DifferenceKind.UnmovedItems => $"the collection {subject} no longer takes over a member of the state",
+            DifferenceKind.GainedState =>
+                $"{subject} has got a state, and its entities with items would read that from an empty object",
             DifferenceKind.LostComparer =>
                 $"the collection {subject} compares keys exactly, and may take over {member}, which has a comparer",
             DifferenceKind.TakenEntry =>
@@ -245,8 +253,11 @@ internal static class ChangeTexts
     private static string? RemedyOfAddition(Difference difference) => difference.Kind switch
     {
         DifferenceKind.ReusedName => "Give it another name.",
+        DifferenceKind.WasComputed => "Give it another name, and set it in a migration.",
         DifferenceKind.LostComparer =>
             "Do not pass the member to GetDictionary. Copy its items yourself, with normalized keys.",
+        DifferenceKind.UnmovedItems => "Keep passing the member.",
+        DifferenceKind.GainedState => "Give its members constant initializers, and none of them 'required'.",
         DifferenceKind.TakenEntry => "Keep it in the extension data, and read it in a method.",
         DifferenceKind.UndeclaredField =>
             "If it is a cache, add [JsonIgnore]. If it is data, add"

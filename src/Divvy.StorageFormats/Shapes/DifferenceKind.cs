@@ -55,6 +55,9 @@ internal enum DifferenceKind
     /// <summary>A member is new, but an earlier version has stored one with its name.</summary>
     ReusedName,
 
+    /// <summary>A member was computed, and the values from before it was added lack it.</summary>
+    WasComputed,
+
     /// <summary>A member is new, and each object gets another default for it.</summary>
     VaryingDefault,
 
@@ -97,6 +100,13 @@ internal enum DifferenceKind
 
     /// <summary>The writer moves the items of a member of the state to a collection that the reader lacks.</summary>
     MovedItems,
+
+    /// <summary>A collection no longer takes over a member of the state, which can still have items.</summary>
+    UnmovedItems,
+
+    /// <summary>A class has got a state, and its entities with items have stored an empty object in its place.
+    /// </summary>
+    GainedState,
 
     /// <summary>A collection takes over a member of the state that may have a comparer, and compares keys exactly.
     /// </summary>

@@ -20,11 +20,11 @@ internal static class ReusedNames
         var stored = earlier.SelectMany(version => ShapeComparison.Of(version, build).Pairs)
             .ToLookup(pair => pair.Read.Name, pair => pair.Written);
         return from one in added
-               where stored[one.Read.Name].Any(type => type.Find(one.Name) is { IsComputed: false })
+               let kind = KindOf(one.Name, one.Pair.Written, stored[one.Read.Name])
+               where kind is not null
                from place in last.Places
                where !place.Place.IsTransient && place.Root.Reaches(one.Pair)
-               let reuse = new Difference(
-                   DifferenceKind.ReusedName, one.Read.Text, one.Pair.Written, one.Read, one.Name)
+               let reuse = new Difference(kind.Value, one.Read.Text, one.Pair.Written, one.Read, one.Name)
                select ChangeTexts.Forward(place.Place, reuse with { Owner = one.Read }, gained: null);
     }
 
@@ -78,6 +78,17 @@ internal static class ReusedNames
                        where pair.Read == use.Source
                        select (pair, use.Read);
         return last.Pairs.Where(pair => !pair.IsConverted).Select(pair => (pair, pair.Read)).Concat(migrated);
+    }
+
+    /// <summary>Why some stored values would give a new member a wrong value; null: none would.</summary>
+    private static DifferenceKind? KindOf(string member, TypeShape last, IEnumerable<TypeShape> earlier)
+    {
+        if (earlier.Any(type => type.Find(member) is { IsComputed: false }))
+            return DifferenceKind.ReusedName;
+        // A computed member is stored too.
+        if (last.Find(member) is null)
+            return earlier.Any(type => type.Find(member) is not null) ? DifferenceKind.ReusedName : null;
+        return earlier.Any(type => type.Find(member) is null) ? DifferenceKind.WasComputed : null;
     }
 
     private static bool IsAdded(MemberShape member, TypeShape written, TypeShape read) =>

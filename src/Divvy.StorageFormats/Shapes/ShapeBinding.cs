@@ -61,13 +61,18 @@ internal sealed class ShapeBinding
 
     public StoredForms Forms { get; } = StoredForms.None;
 
+    private Func<TypeShape, MemberShape, string?>? FindDefault { get; init; }
+
     /// <param name="build">The build.</param>
     /// <param name="record">The record.</param>
     /// <param name="isAdmitted">The record admits the build. Otherwise, the process only calls the instances.</param>
-    public static ShapeBinding Of(ShapeSet build, ShapeRecord record, bool isAdmitted) =>
+    /// <param name="findDefault">See <see cref="ShapeApplicant.FindDefault"/>.</param>
+    public static ShapeBinding Of(
+        ShapeSet build, ShapeRecord record, bool isAdmitted,
+        Func<TypeShape, MemberShape, string?>? findDefault = null) =>
         record.Versions.Count <= (isAdmitted && build is { WritesMarks: false, Accepted: [] } ? 1 : 0)
             ? None
-            : new(build, record, isAdmitted);
+            : new(build, record, isAdmitted) { FindDefault = findDefault };
 
     /// <summary>Whether the application has declared <c>AcceptChange</c> with an identifier.</summary>
     public bool Accepts(string id) => accepted.Contains(id);
@@ -95,14 +100,23 @@ internal sealed class ShapeBinding
     /// is older than such a member keeps the meaning that it had.</summary>
     public IEnumerable<(string Member, string Json, bool NeedsMigration)> FormerDefaultsOf(string type)
     {
-        foreach (var member in admitted?.Types.GetValueOrDefault(type)?.Data ?? [])
+        foreach (var known in admitted?.Types.GetValueOrDefault(type)?.Data ?? [])
         {
-            if (HistoryOf(type)?.FirstWithDefaultOf(member.Name) is not { } owner
-                || owner.Find(member.Name) is not { DefaultJson: not "null" and var json } first)
+            if (FirstWithDefaultOf(type, known) is not { } owner
+                || owner.Find(known.Name) is not { DefaultJson: var json } first)
+                continue;
+            var member = WithOwnDefault(admitted![type], known);
+            // A default that is random or depends on the time is not recorded, and would change with each read.
+            var varies = member is { DefaultJson: "", IsOmissible: false, IsRequired: false };
+            if (json is "null" && !varies)
                 continue;
             var recorded = versions.First(version => owner.Equals(version.Types.GetValueOrDefault(owner.Name)));
-            var parts = admitted!.Reach([member.Type]).ToList();
-            if (parts.Exists(part => part.Formers.Count > 0) && !recorded.Reach([first.Type]).Any(HasMigration))
+            var parts = admitted.Reach([member.Type]).ToList();
+            if (varies && member.Type == first.Type && IsKept(parts, recorded))
+                yield return (member.Name, json, false);
+            else if (json is "null")
+                continue;
+            else if (parts.Exists(part => part.Formers.Count > 0) && !recorded.Reach([first.Type]).Any(HasMigration))
                 yield return (member.Name, json, true);
             else if (HasOtherDefault(member, json) && (admitted.HasEnum(member) || IsKept(parts, recorded)))
                 yield return (member.Name, json, false);
@@ -123,4 +137,23 @@ internal sealed class ShapeBinding
     /// <summary>Why a caller must not use a place; null: it may.</summary>
     public string? FindConflict(PlaceKind kind, string owner, string name) =>
         conflicts.Count == 0 ? null : conflicts.GetValueOrDefault(Place.IdOf(kind, owner, name));
+
+    /// <summary>The type with which a member's default was first recorded, which can be this version's.</summary>
+    private TypeShape? FirstWithDefaultOf(string type, MemberShape member) =>
+        HistoryOf(type) is not { } history ? null
+        : history.FirstWithDefaultOf(member.Name)
+            ?? (member.DefaultJson is not "" && history.Explains(member.Name) ? admitted![type] : null);
+
+    /// <summary>Builds that differ only in an initializer are one version, whose record has the default of the first.
+    /// </summary>
+    private MemberShape WithOwnDefault(TypeShape owner, MemberShape member)
+    {
+        if (FindDefault is null)
+            return member;
+        var json = FindDefault(owner, member);
+        return new(member)
+        {
+            DefaultJson = json is null ? "" : StoredDefaults.Of(json, admitted![member.Type], admitted),
+        };
+    }
 }

@@ -12,8 +12,29 @@ internal static class UnclearAdditions
     public static IEnumerable<ShapeChange> Find(ShapeIndex predecessor, ShapeIndex build)
     {
         var comparison = ShapeComparison.Of(predecessor, build);
-        return [.. FindTakenEntries(comparison), .. FindFields(comparison), .. FindLostComparers(predecessor, build)];
+        return
+        [
+            .. FindTakenEntries(comparison), .. FindFields(comparison), .. FindLostComparers(predecessor, build),
+            .. FindUnmovedItems(predecessor, build), .. FindGainedStates(predecessor, build),
+        ];
     }
+
+    /// <summary>Only a turn moves the items, so an entity that was never used again still has them in its state.
+    /// </summary>
+    private static IEnumerable<ShapeChange> FindUnmovedItems(ShapeIndex predecessor, ShapeIndex build) =>
+        from place in build.Places.Values
+        where !place.EmptiesMember && predecessor.Places.GetValueOrDefault(place.Id) is { EmptiesMember: true }
+        let unmoved = new Difference(DifferenceKind.UnmovedItems, place.Path, build[place.Type], build[place.Type])
+        select ChangeTexts.Forward(place, unmoved, gained: null);
+
+    /// <summary>The shapes do not show whether a function creates the initial state.</summary>
+    private static IEnumerable<ShapeChange> FindGainedStates(ShapeIndex predecessor, ShapeIndex build) =>
+        from place in build.Places.Values
+        where place is { Kind: PlaceKind.State, Type: not "" } && build[place.Type].Kind == TypeKind.Object
+        where predecessor.Places.GetValueOrDefault(place.Id) is { Type: "" }
+        where predecessor.Places.Values.Any(other => other.Kind == PlaceKind.Items && other.Owner == place.Owner)
+        let gained = new Difference(DifferenceKind.GainedState, place.Owner, build[place.Type], build[place.Type])
+        select ChangeTexts.Forward(place, gained, gained: null);
 
     /// <summary>A computed or ignored member does not read an entry with its name, but erases it.</summary>
     private static IEnumerable<ShapeChange> FindTakenEntries(ShapeComparison comparison) =>

@@ -37,6 +37,52 @@ public sealed class ShapeHistoryTests
     }
 
     [Fact]
+    public void Member_WhoseInitializerAloneChanges_KeepsItsFirstDefault()
+    {
+        var stored = Deploy<Bare>().Write(new(1));
+        Deploy<WithLimit>(AcceptItsConstructor);
+        var versions = record.Versions.Count;
+
+        WithLimit.Initial = 5;
+
+        Deploy<WithLimit>(AcceptItsConstructor).Read(stored).Limit.ShouldBe(100);
+        record.Versions.Count.ShouldBe(versions);
+
+        static void AcceptItsConstructor(ShardStoreOptions store) => store.AcceptChange("a44c8135");
+    }
+
+    [Fact]
+    public void Member_WithTheNameOfAFormerComputedOne_IsRejected()
+    {
+        Deploy<WithComputedSeats>();
+        Deploy<Bare>();
+        live.Clear();
+
+        Reject<WithSeats>().Cause.ShouldContain("an earlier one of that name");
+    }
+
+    [Fact]
+    public void Member_ThatGetsAVaryingInitializer_KeepsItsFirstDefault()
+    {
+        var stored = Deploy<Bare>().Write(new(1));
+        Deploy<WithTicket>();
+
+        var read = Deploy<WithNewTicket>().Read(stored);
+
+        (read.Ticket, read.Issued).ShouldBe((Guid.Empty, null));
+    }
+
+    [Fact]
+    public void ComputedMember_ThatBecomesStored_IsRejectedIfSomeValuesLackIt()
+    {
+        Deploy<Bare>();
+        Deploy<WithComputedSeats>();
+        live.Clear();
+
+        Reject<WithSeats>().Cause.ShouldContain("values from before it was added");
+    }
+
+    [Fact]
     public void MemberFromBeforeTheRecord_IsARenameOnlyBesideAMemberOfTheFirstVersion()
     {
         Deploy<Bare>();
@@ -401,6 +447,33 @@ public sealed class ShapeHistoryTests
     public sealed record WithNoteAgain(int Cents, int Seats, string Note);
 
     public sealed record WithSeats(int Cents, int Seats = 1);
+
+    /// <summary>One type stands for two builds with the same shapes.</summary>
+    public sealed record WithLimit(int Cents)
+    {
+        public static int Initial { get; set; } = 100;
+
+        public int Limit { get; set; } = Initial;
+    }
+
+    public sealed record WithTicket(int Cents)
+    {
+        public Guid Ticket { get; set; }
+
+        public DateTime? Issued { get; set; }
+    }
+
+    public sealed record WithNewTicket(int Cents)
+    {
+        public Guid Ticket { get; set; } = Guid.NewGuid();
+
+        public DateTime? Issued { get; set; } = DateTime.UtcNow;
+    }
+
+    public sealed record WithComputedSeats(int Cents)
+    {
+        public int Seats => Cents / 100;
+    }
 
     public sealed record WithStatus(int Cents, Second Status = Second.Paid);
 

@@ -54,6 +54,26 @@ public sealed partial class UnknownMemberTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Update_ThatMovesStructs_LetsThemFollowTheirContent()
+    {
+        await StoreAsync("{'left':{'a':1,'b':1,'x':1},'right':{'a':2,'b':2,'x':2},'past':[]}");
+
+        await store.UpdateAsync<Beds<Point>>("k", beds => new(beds!.Right, new(3, 3), [beds.Left]));
+
+        StoredShouldBe("{'left':{'a':2,'b':2,'x':2},'right':{'a':3,'b':3},'past':[{'a':1,'b':1,'x':1}]}");
+    }
+
+    [Fact]
+    public async Task Update_ThatMovesChangedCopies_LetsThemFollowTheirIdentifiers()
+    {
+        await StoreAsync("{'left':{'number':1,'count':0,'x':1},'right':{'number':2,'count':0,'x':2},'past':[]}");
+
+        await store.UpdateAsync<Beds<Seat>>("k", beds => new(beds!.Right with { Count = 1 }, new(3, 0), [beds.Left with { Count = 1 }]));
+
+        StoredShouldBe("{'left':{'number':2,'count':1,'x':2},'right':{'number':3,'count':0},'past':[{'number':1,'count':1,'x':1}]}");
+    }
+
+    [Fact]
     public async Task Set_AfterGet_KeepsThemForAnObjectAndForACopyOfARecord()
     {
         await StoreAsync("{'count':1,'x':'A'}");
@@ -271,6 +291,8 @@ public sealed partial class UnknownMemberTests : IAsyncLifetime
 
         public Dictionary<string, Item> Map { get; } = [];
     }
+
+    private sealed record Beds<T>(T Left, T Right, List<T> Past);
 
     private sealed record Tally(int Count);
 

@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using System.Collections.ObjectModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Text.Json;
@@ -15,6 +16,7 @@ namespace Divvy.Client.Calls.Json;
 internal static class CollectionComparers
 {
     private static readonly ConcurrentDictionary<Type, PropertyInfo?> Properties = [];
+    private static readonly ConcurrentDictionary<Type, PropertyInfo?> Inner = [];
     private static readonly ConcurrentDictionary<Type, bool> IsDefault = [];
 
     /// <summary>The collection that is written next, if its owner restores its comparer.</summary>
@@ -100,6 +102,8 @@ internal static class CollectionComparers
     /// <summary>Null if the collection behaves as it does with the default comparer.</summary>
     public static object? CustomOf(object? collection)
     {
+        if (collection is not null && InnerOf(collection.GetType()) is { } inner)
+            return CustomOf(inner.GetValue(collection));
         if (collection is null || PropertyOf(collection.GetType()) is not { } property
             || property.GetValue(collection) is not { } comparer)
             return null;
@@ -107,6 +111,17 @@ internal static class CollectionComparers
             return property.PropertyType == typeof(IEqualityComparer<string>) ? null : comparer;
         return IsDefault.GetOrAdd(comparer.GetType(), IsDefaultComparer) ? null : comparer;
     }
+
+    /// <summary>The property with the collection that <c>AsReadOnly()</c> has wrapped; null: it is another type.
+    /// </summary>
+    [DynamicDependency("Dictionary", typeof(ReadOnlyDictionary<,>))]
+    [DynamicDependency("Set", typeof(ReadOnlySet<>))]
+    private static PropertyInfo? InnerOf(Type type) => Inner.GetOrAdd(type, static type =>
+    {
+        const BindingFlags Hidden = BindingFlags.Instance | BindingFlags.NonPublic;
+        var isWrapper = type.IsGenericType && type.Namespace == typeof(ReadOnlySet<>).Namespace;
+        return isWrapper ? type.GetProperty("Dictionary", Hidden) ?? type.GetProperty("Set", Hidden) : null;
+    });
 
     /// <summary>The runtime's subclasses of <see cref="Comparer{T}"/> and <see cref="EqualityComparer{T}"/> that have
     /// no state are the default comparers.</summary>

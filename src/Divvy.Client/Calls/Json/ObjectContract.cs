@@ -78,6 +78,7 @@ internal sealed class ObjectContract(JsonTypeInfo info, JsonSerializerOptions pl
         {
             ExactMembers.Apply(property, info, plain);
             CollectionComparers.Preserve(property, field, info);
+            NodeConverter.Apply(property);
         }
 
         var runsCode = HasCallbacks() || !ConstructorCode.IsPlain(info);

@@ -4,7 +4,8 @@ namespace Divvy.Client.Calls.Json;
 
 /// <summary>Decides which stored part each part of a changed value continues. Used for one write.</summary>
 /// <remarks><para>An object continues the part that it was read from, wherever it has moved. A copy continues its
-/// original, provided that it is the only copy and the original has left the value. Failing that, a member or a
+/// original, provided that it is the only copy and the original has left the value. So does a copy that alone has its
+/// identifier, and a struct that alone has its content. Failing that, a member or a
 /// dictionary's entry continues what was stored in its place, unless it is evidently another object.</para>
 /// <para>A place in a list says nothing, because elements shift. So the remaining elements are matched by their
 /// identifier, and then by their content. If it is still unclear whether an element was changed or replaced, the write
@@ -44,6 +45,9 @@ internal sealed class PartMatcher
             else
                 foreignCopies[copy] = original;
         }
+
+        if (former is not null)
+            TraceMovedCopies(root, former);
     }
 
     /// <summary>Whether the namespace has recorded the shapes of other versions.</summary>
@@ -123,6 +127,28 @@ internal sealed class PartMatcher
                 throw Ambiguous(lost, member);
         }
     }
+
+    /// <summary>A struct, or a record without strings and objects, shares nothing with what it was read from. If it has
+    /// moved, only its identifier or its content shows that, and only if no other part has the same.</summary>
+    private void TraceMovedCopies(WrittenPart root, StoredPart former)
+    {
+        var written = root.Flatten().Skip(1).Where(part => part.Shape!.Members?.IsChangedByCopying == true).ToList();
+        if (written.TrueForAll(traced.ContainsKey))
+            return;
+        var stored = former.Flatten().Skip(1).Where(part => part.Shape.Members?.IsChangedByCopying == true)
+            .ToLookup(part => (part.Shape.Info.Type, part.Identifier ?? part.Signature));
+        foreach (var same in written.GroupBy(part => (part.Shape!.Info.Type, part.Identifier ?? part.Signature)))
+        {
+            if (same.ToList() is [var copy] && stored[same.Key].ToList() is [var original]
+                && !traced.ContainsKey(copy) && !taken.Contains(original.Place) && CanBeFollowed(copy))
+                Trace(copy, original);
+        }
+    }
+
+    /// <summary>An object that has only moved is traced already, so its equal content would be chance.
+    /// </summary>
+    private static bool CanBeFollowed(WrittenPart copy) =>
+        copy.Identifier is not null || copy.Shape!.Info.Type.IsValueType;
 
     private void Trace(WrittenPart part, StoredPart origin)
     {

@@ -82,6 +82,8 @@ internal sealed class StateResolver(JsonSerializerOptions plain) : IJsonTypeInfo
     {
         if (type == typeof(object) && !options.Converters.Any(converter => converter.CanConvert(type)))
             return JsonMetadataServices.CreateValueInfo<object>(options, new UntypedConverter());
+        if (NodeConverter.Find(type, options) is { } node)
+            return node;
         var info = plain.TypeInfoResolver!.GetTypeInfo(type, options) ?? throw new NotSupportedException(
             $"There is no JSON contract for {TypeNames.Of(type)}, and reflection is disabled, as it is in a"
             + $" trimmed application. Add [JsonSerializable(typeof({TypeNames.Of(type)}))] to a"

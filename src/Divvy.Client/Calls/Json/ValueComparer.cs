@@ -158,7 +158,7 @@ internal sealed class ValueComparer(JsonSerializerOptions options)
     {
         (JsonElement one, JsonElement other) => Verdict(AreEqual(one, other)),
         (JsonNode one, JsonNode other) =>
-            Verdict(JsonNode.DeepEquals(JsonNode.Parse(one.ToJsonString()), other)),
+            Verdict(JsonNode.DeepEquals(JsonNode.Parse(one.ToJsonString(options)), other)),
         (JsonDocument one, JsonDocument other) => Find(one.RootElement, other.RootElement, path),
         (IEnumerable one, IEnumerable other) when layout.Form is Form.List or Form.Unordered =>
             FindInSequence(one, other, layout, path),

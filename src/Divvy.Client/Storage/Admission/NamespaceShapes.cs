@@ -76,7 +76,7 @@ internal sealed class NamespaceShapes
             admission = new(record, known.Calls);
             return;
         }
-        var binding = ShapeBinding.Of(Build, record, isAdmitted: true);
+        var binding = ShapeBinding.Of(Build, record, isAdmitted: true, build.Value.FindDefault);
         options.Codec = new(build.Value.Values, binding) { ChecksUnmarked = true };
         admission = new(record, new(build.Value.Calls, binding));
     }

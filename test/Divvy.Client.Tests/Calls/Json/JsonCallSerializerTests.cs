@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using Divvy.Client.Calls;
 
@@ -32,6 +33,17 @@ public sealed partial class JsonCallSerializerTests
         read.Items.ShouldBe(["gift", "nail"]);
         read.Counts["NAIL"].ShouldBe(1);
         Read<(int, long)>("{}").ShouldBe((0, 0));
+    }
+
+    [Fact]
+    public void Read_JsonNodes_KeepTheCaseOfTheirNames()
+    {
+        var read = Read<Nodes>("""{"links":{"aB":1},"any":[{"aB":1}],"rest":2}""");
+
+        read.Links["AB"].ShouldBeNull();
+        read.Any![0]!["AB"].ShouldBeNull();
+        read.Links["AB"] = 3;
+        Write(read).ShouldBe("""{"links":{"aB":1,"AB":3},"any":[{"aB":1}],"rest":2}""");
     }
 
     [Fact]
@@ -240,4 +252,14 @@ public sealed partial class JsonCallSerializerTests
     [JsonSerializable(typeof(Cart))]
     [JsonSerializable(typeof(Order))]
     internal sealed partial class TestJson : JsonSerializerContext;
+
+    private sealed class Nodes
+    {
+        public JsonObject Links { get; set; } = [];
+
+        public JsonNode? Any { get; set; }
+
+        [JsonExtensionData]
+        public IDictionary<string, JsonElement>? Others { get; set; }
+    }
 }

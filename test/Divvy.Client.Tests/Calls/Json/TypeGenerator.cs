@@ -37,6 +37,8 @@ internal sealed class TypeGenerator(Random random)
         ("Grid", "new int[1, 1]"), ("Bag", "new Bag { Label = \"x\" }"), ("Doubler", "new Doubler(3)"),
         ("Loop", "Loop.Make()"), ("Random", "new Random(1)"), ("ImmutableStack<int>", "ImmutableStack.Create(1, 2)"),
         ("HashSet<string>", "new HashSet<string>(StringComparer.OrdinalIgnoreCase) { \"a\" }"),
+        ("IReadOnlyDictionary<string, int>", "new Dictionary<string, int>(StringComparer.OrdinalIgnoreCase) { [\"a\"] = 1 }.AsReadOnly()"),
+        ("IReadOnlySet<string>", "new HashSet<string>(StringComparer.OrdinalIgnoreCase) { \"a\" }.AsReadOnly()"),
         ("ConcurrentBag<int>", "new ConcurrentBag<int> { 1 }"), ("List<int>", "new Bag { Label = \"x\" }"),
         ("System.Numerics.BigInteger", "new System.Numerics.BigInteger(5)"),
     ];

@@ -154,6 +154,7 @@ public sealed class KeyAtEntityTests
     [InlineData("add?amount=1", "Login: uid=ann", "Login: uid=ann,exp=2", "Login: uid=bob")]
     [InlineData("add?amount=1", "Login: client_id=web,email=a", "Login: client_id=web,email=a,jti=2", "Login: client_id=web,email=b")]
     [InlineData("add?amount=1", "Authorization: Bearer ann", "Authorization: Bearer ann", "Authorization: Bearer bob")]
+    [InlineData("add?amount=1", $"Login: {ClaimTypes.Name}=jo,uid=1", $"Login: {ClaimTypes.Name}=jo,uid=1,exp=2", $"Login: {ClaimTypes.Name}=jo,uid=2")]
     [InlineData("declared", "Login: uid=ann", "Login: uid=ann,exp=2", "Login: uid=bob")]
     [InlineData("recorded", "Login: client_id=web,email=a", "Login: client_id=web,email=a,jti=2", "Login: client_id=web,email=b")]
     public async Task Caller_ThatNoKnownClaimNames_NeverGetsTheResultOfAnother(string path, string first, string repeat, string other)

@@ -180,9 +180,16 @@ public readonly struct EntityInvocation
     {
         var call = new Call { Invocation = invocation };
         invocation.Context = entity.Context ?? InheritedContext();
-        if (!isReadOnly && entity.IdempotencyKey is { } key)
-            call.Once = new() { Name = EntityCallContext.NameOfKey(entity.Context, $"key/{key}") };
+        var once = entity.IdempotencyKey is { } key
+            ? new Once { Name = EntityCallContext.NameOfKey(entity.Context, $"key/{key}") }
+            : null;
+        if (!isReadOnly)
+            call.Once = once;
         var type = EntityType.Of<T>();
-        return new(entity.Transport, type.Name, entity.Key, call, isReadOnly) { Class = type };
+        return new(entity.Transport, type.Name, entity.Key, call, isReadOnly)
+        {
+            Class = type,
+            KeyOfRead = isReadOnly ? once : null,
+        };
     }
 }

@@ -139,9 +139,10 @@ internal sealed class EntityTransport : IReplyPolicy, IDisposable
     {
         var request = new EntityRequest { Type = call.Type, Call = call.Call, Era = call.Era };
         var reply = await ReadAsync(call, request, cancellation).ConfigureAwait(false);
-        if (mayWrite && reply.Outcome == Outcome.NeedsSlot)
-            return await WriteAsync(call, isResent: false, cancellation).ConfigureAwait(false);
-        return reply;
+        if (!mayWrite || reply.Outcome != Outcome.NeedsSlot)
+            return reply;
+        call.Call.Once ??= call.KeyOfRead;
+        return await WriteAsync(call, isResent: false, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Sends the request of a call without a slot.</summary>

@@ -21,6 +21,9 @@ internal readonly record struct OutgoingCall(
     /// </summary>
     public EntityType? Class { get; init; }
 
+    /// <summary>The idempotency key of a read, which counts if the owner's method is no longer read-only.</summary>
+    public Once? KeyOfRead { get; init; }
+
     /// <summary>What <see cref="Operation"/> sends.</summary>
     public EntityRequest? Request { get; private init; }
 

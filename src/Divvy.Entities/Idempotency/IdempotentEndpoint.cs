@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc.Abstractions;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Divvy.Entities;
@@ -38,6 +39,7 @@ internal sealed class IdempotentEndpoint
         var added = new IdempotentEndpoint();
         builder.Metadata.Add(added);
         LastFilterList.AddLast(builder, added.CreateFilter);
+        builder.FilterFactories.Insert(0, (_, filters) => CreateFirstFilter(builder, filters));
         return added;
     }
 
@@ -65,11 +67,17 @@ internal sealed class IdempotentEndpoint
     }
 
     /// <summary>A WebSocket makes many calls that are not repeats of those of another.</summary>
-    public static bool AppliesTo(string? method) => method is not ("GET" or "HEAD" or "CONNECT");
+    public static bool AppliesTo(string? method) => method is not ("GET" or "HEAD" or "QUERY" or "CONNECT");
 
     /// <summary>Runs the endpoint so that an exchange gets its handler.</summary>
     public Task InvokeAsync(IKeyedExchange exchange, RequestDelegate inner, HttpContext context) =>
         HasFilter ? inner(context) : exchange.RunHandlerAsync(() => RunWholeAsync(inner, context)).AsTask();
+
+    /// <summary>The result of a controller's action is followed by further filters, which look the same.</summary>
+    private static EndpointFilterDelegate CreateFirstFilter(EndpointBuilder builder, EndpointFilterDelegate filters) =>
+        builder.Metadata.OfType<ActionDescriptor>().Any()
+            ? filters
+            : invocation => KeyedRequest.RunFiltersAsync(filters, invocation);
 
     private static async ValueTask<object?> RunWholeAsync(RequestDelegate inner, HttpContext context)
     {
@@ -93,6 +101,8 @@ internal sealed class IdempotentEndpoint
 
     private Task InvokeWithKeyAsync(HttpContext context)
     {
+        if (context.Request.ContentType?.StartsWith(RepeatResponse.GrpcType, StringComparison.Ordinal) == true)
+            return RepeatResponse.RejectGrpcAsync(context);
         var reading = RequestFingerprint.ReadBodyAsync(context);
         return reading.IsCompletedSuccessfully ? RunAsync(context, reading.Result) : RunLaterAsync(context, reading);
     }
@@ -103,6 +113,8 @@ internal sealed class IdempotentEndpoint
     private Task RunAsync(HttpContext context, ReadOnlyMemory<byte> body)
     {
         homes ??= context.RequestServices.GetRequiredService<RecordHomes>();
+        if (Route is null && body.IsEmpty && context.Request.ContentLength > 0)
+            RequestTelemetry.LogBodyWasRead(homes.Log, context.GetEndpoint()?.DisplayName);
         return Route is null
             ? RunWithRecordAsync(new(context, this, homes, RequestFingerprint.Of(context.Request, body)))
             : new KeyedSingleCall(context, this, homes, body).RunAsync(endpoint!);

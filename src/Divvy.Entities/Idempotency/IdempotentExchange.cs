@@ -33,6 +33,9 @@ internal sealed class IdempotentExchange(
 
     private RepeatResponse? rejection;
 
+    /// <summary>Null: the endpoint keeps its keys at an entity.</summary>
+    private KeyedRequest? request;
+
     /// <summary>Null: the handler has not begun, or does not run.</summary>
     public RequestAttempt? Attempt => claim?.Attempt;
 
@@ -112,7 +115,10 @@ internal sealed class IdempotentExchange(
             return Results.Empty;
         KeyedRequest.EnterHandler(claim.Attempt);
         receipt?.IsTracking = true;
-        return await claim.Attempt.Thread.Begin(handler).ConfigureAwait(false);
+        var result = await claim.Attempt.Thread.Begin(handler).ConfigureAwait(false);
+        request?.Attempt = claim.Attempt;
+        request?.Result = result;
+        return result;
     }
 
     public void Dispose()
@@ -124,7 +130,7 @@ internal sealed class IdempotentExchange(
 
     private async Task InvokeAsync(RequestDelegate endpoint)
     {
-        var request = new KeyedRequest(() => Search().FilterName);
+        request = new(() => Search().FilterName);
         request.Enter();
         receipt?.Enter();
         context.Features.Set<IKeyedExchange>(this);

@@ -1,5 +1,6 @@
 using Divvy.Entities.Protocol;
 using Divvy.StorageFormats;
+using Microsoft.AspNetCore.Http;
 
 namespace Divvy.Entities;
 
@@ -11,11 +12,15 @@ internal sealed class KeyedRequest(Func<RequestName> name)
     private static readonly AsyncLocal<KeyedRequest?> ambient = new();
     private static readonly AsyncLocal<RequestAttempt?> handler = new();
 
+    private static readonly AsyncLocal<bool> isInFilters = new();
+
     private Dictionary<string, int>? filterCalls;
+    private volatile bool isRunningResult;
     private volatile bool hasEnded;
 
     /// <summary>The attempt whose handler has started the current code; null also if its request has ended.</summary>
-    public static RequestAttempt? Handler => ambient.Value is { hasEnded: false } ? handler.Value : null;
+    public static RequestAttempt? Handler =>
+        ambient.Value is { hasEnded: false } request ? handler.Value ?? request.ResultAttempt : null;
 
     /// <summary>Whether the current code belongs to a handler whose calls are recorded or counted.</summary>
     public static bool IsInHandler => Handler is not null || SingleCall.Current is not null;
@@ -27,6 +32,24 @@ internal sealed class KeyedRequest(Func<RequestName> name)
     /// </summary>
     public SingleCall? Single { get; set; }
 
+    /// <summary>The attempt of its handler; null: that has not run, or its key is at an entity.</summary>
+    public RequestAttempt? Attempt { get; set; }
+
+    /// <summary>What its handler has returned.</summary>
+    public object? Result { get; set; }
+
+    /// <summary>Whether the current code executes what the handler has returned. That is a part of the handler: an
+    /// iterator has all its code there, and so has an endpoint of FastEndpoints.</summary>
+    private bool IsInResult => isRunningResult && !isInFilters.Value;
+
+    private RequestAttempt? ResultAttempt => IsInResult ? Attempt : null;
+
+    /// <summary>Runs all filters of an endpoint with its handler. Only the execution of the result may follow.
+    /// </summary>
+    public static ValueTask<object?> RunFiltersAsync(
+        EndpointFilterDelegate filters, EndpointFilterInvocationContext invocation) =>
+        ambient.Value is { hasEnded: false } request ? request.RunAsync(filters, invocation) : filters(invocation);
+
     /// <summary>The attempt that gives identifiers to the current code; null: there is none.</summary>
     /// <param name="member">What asks for one.</param>
     /// <exception cref="InvalidOperationException">A repeat would get another. That includes the body of an iterator
@@ -35,7 +58,11 @@ internal sealed class KeyedRequest(Func<RequestName> name)
     {
         if (SingleCall.Current is { HasEnded: false } running)
             throw running.RejectIdentifier(member);
-        return ambient.Value is { hasEnded: false, Single: { } ended } ? throw ended.RejectIdentifier(member) : Handler;
+        if (ambient.Value is not { hasEnded: false } request)
+            return null;
+        if (request.Single is { } ended)
+            throw ended.RejectIdentifier(member);
+        return handler.Value ?? (isInFilters.Value ? null : request.Attempt);
     }
 
     /// <summary>From here on, this flow of control runs the handler, and not the endpoint's filters.</summary>
@@ -48,10 +75,16 @@ internal sealed class KeyedRequest(Func<RequestName> name)
             return single.SendAsync(call, cancellation);
         if (handler.Value is { } attempt)
             return attempt.CallForHandlerAsync(call, cancellation);
-        // Filters run for every repeat, and must read current data. The callee recognizes their other calls.
-        if (!call.IsReadOnly && ambient.Value is { hasEnded: false } request)
+        if (ambient.Value is not { hasEnded: false } request)
+            return call.SendAloneAsync(cancellation);
+        if (request is { IsInResult: true, Single: { } ended })
+            return ended.SendAsync(call, cancellation);
+        // Filters run for every repeat, and must read current data. The callee recognizes their other calls. Version
+        // 0.4.0 treats the calls of a result in the same way.
+        var result = request.ResultAttempt;
+        if (!call.IsReadOnly && (result is null || call.Transport.OlderInstances.MayNeedRecords))
             call.Call.Once ??= new() { Name = request.NameFilterCall(call) };
-        return call.SendAloneAsync(cancellation);
+        return result?.CallForHandlerAsync(call, cancellation) ?? call.SendAloneAsync(cancellation);
     }
 
     /// <summary>From here on, this flow of control runs for the request.</summary>
@@ -59,10 +92,22 @@ internal sealed class KeyedRequest(Func<RequestName> name)
     {
         ambient.Value = this;
         handler.Value = null;
+        if (isInFilters.Value)
+            isInFilters.Value = false;
         SingleCall.Leave();
     }
 
     public void End() => hasEnded = true;
+
+    private async ValueTask<object?> RunAsync(
+        EndpointFilterDelegate filters, EndpointFilterInvocationContext invocation)
+    {
+        isInFilters.Value = true;
+        var result = await filters(invocation).ConfigureAwait(false);
+        // The result of a filter also runs for a repeat, whose handler does not.
+        isRunningResult = result is not null && ReferenceEquals(result, Result);
+        return result;
+    }
 
     private string NameFilterCall(OutgoingCall call)
     {

@@ -44,7 +44,8 @@ internal sealed class KeyedSingleCall(
         try
         {
             request.Single = new(context, settings.Route!, this);
-            return await request.Single.RunAsync(handler).ConfigureAwait(false);
+            request.Result = await request.Single.RunAsync(handler).ConfigureAwait(false);
+            return request.Result;
         }
         catch (AnsweredException)
         {

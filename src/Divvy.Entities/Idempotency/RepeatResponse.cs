@@ -11,6 +11,8 @@ internal sealed record RepeatResponse(string Outcome, RequestDelegate WriteAsync
 {
     public const string ReplayedHeader = "Idempotent-Replayed";
 
+    public const string GrpcType = "application/grpc";
+
     public static RepeatResponse KeyReused { get; } = Problem(
         "reused", StatusCodes.Status422UnprocessableEntity, "KeyReused",
         "The idempotency key was used for another request.");
@@ -61,6 +63,17 @@ internal sealed record RepeatResponse(string Outcome, RequestDelegate WriteAsync
     /// <param name="stored">Null, or without a status: the response was not kept.</param>
     public static RepeatResponse Replay(StoredResponse? stored) =>
         stored is null or { Status: 0 } ? Lost : new("replayed", context => ReplayAsync(context.Response, stored));
+
+    /// <summary>Responds with the status UNIMPLEMENTED. The outcome of a gRPC call is in trailers, which a record does
+    /// not keep.</summary>
+    public static Task RejectGrpcAsync(HttpContext context)
+    {
+        context.Response.ContentType = GrpcType;
+        context.Response.Headers.GrpcStatus = "12";
+        context.Response.Headers.GrpcMessage = "A gRPC method cannot have WithIdempotencyKey, so it was not run. Pass"
+            + " the key to the entity's call with EntityRef.WithIdempotencyKey instead.";
+        return Task.CompletedTask;
+    }
 
     private static RepeatResponse Problem(string outcome, int status, string title, string detail) =>
         new(outcome, context =>

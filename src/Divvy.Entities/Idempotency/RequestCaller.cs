@@ -122,8 +122,9 @@ internal sealed class RequestCaller
     private static ClaimsPrincipal? UserOf(HttpContext context) =>
         context.Features.Get<IHttpAuthenticationFeature>()?.User;
 
+    /// <summary>Two persons can have one name.</summary>
     private static bool HasPerson(ClaimsPrincipal user) =>
-        FindSubject(user) is { } subject && !CallerNames.ClientClaims.Contains(subject.Type);
+        FindSubject(user) is { Type: not ClaimTypes.Name } subject && !CallerNames.ClientClaims.Contains(subject.Type);
 
     private static ulong Digest(ClaimsPrincipal user, Func<Claim, bool> counts)
     {
@@ -165,10 +166,11 @@ internal sealed class RequestCaller
         if (context.RequestServices?.GetService<IOptionsMonitor<CookieAuthenticationOptions>>() is not { } options)
             return false;
         var ticket = context.Features.Get<IAuthenticateResultFeature>()?.AuthenticateResult?.Ticket;
-        var scheme = ticket?.AuthenticationScheme ?? subject.Subject?.AuthenticationType;
+        // The ticket of a policy with several schemes names them all.
+        var schemes = (ticket?.AuthenticationScheme ?? subject.Subject?.AuthenticationType ?? "").Split(';');
         // A large cookie is split into NAMEC1, NAMEC2 and so on.
-        return options.Get(scheme).Cookie.Name is { } name
-            && (cookie == name || cookie.AsSpan().TrimEnd("0123456789").SequenceEqual($"{name}C"));
+        return schemes.Any(scheme => options.Get(scheme).Cookie.Name is { } name
+            && (cookie == name || cookie.AsSpan().TrimEnd("0123456789").SequenceEqual($"{name}C")));
     }
 
     /// <summary>A tenant can have a domain, but an address, a plain name, or a name in Kubernetes or a test cluster

@@ -18,10 +18,15 @@ internal static class RequestFingerprint
         if (context.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: false })
             return default;
         var request = context.Request;
+        var start = request.Body.CanSeek ? request.Body.Position : 0;
+        if (start > 0)
+            request.Body.Position = 0;
         var body = new MemoryStream();
         await request.Body.CopyToAsync(body, context.RequestAborted).ConfigureAwait(false);
-        body.Position = 0;
+        body.Position = start;
         request.Body = body;
+        if (body.Length == 0 && context.Features.Get<IFormFeature>()?.Form is { } form)
+            return await DescribeAsync(form, context.RequestAborted).ConfigureAwait(false);
         return body.GetBuffer().AsMemory(0, (int)body.Length);
     }
 
@@ -30,6 +35,27 @@ internal static class RequestFingerprint
         var bodyHash = Hash(body.Span, BoundaryOf(request));
         var line = Encoding.UTF8.GetBytes($"{request.Method} {request.Path}{request.QueryString}");
         return ByteString.CopyFrom(ValueNames.Digest([.. bodyHash, .. line]));
+    }
+
+    /// <summary>Stands for the body of a form that a middleware has read, as that for antiforgery does.</summary>
+    private static async Task<byte[]> DescribeAsync(IFormCollection form, CancellationToken cancellation)
+    {
+        using var description = new MemoryStream();
+        using var writer = new BinaryWriter(description);
+        foreach (var (name, values) in form)
+        {
+            foreach (var value in values)
+                writer.Write($"{name.Length}:{name}={value}");
+        }
+
+        foreach (var file in form.Files)
+        {
+            using var content = file.OpenReadStream();
+            writer.Write(file.ContentDisposition);
+            writer.Write(await SHA256.HashDataAsync(content, cancellation).ConfigureAwait(false));
+        }
+
+        return description.ToArray();
     }
 
     /// <summary>A client chooses a new boundary each time it sends a form.</summary>

@@ -37,6 +37,12 @@ internal static partial class RequestTelemetry
             + " has called an entity after the wait, or has written to the ShardStore. Make the wait its last step.")]
     public static partial void LogFinalWait(ILogger logger, string? endpoint);
 
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "A middleware has consumed the body of a request to {Endpoint}, so another request with the same key"
+            + " would count as its repeat. Call Request.EnableBuffering() before reading it.")]
+    public static partial void LogBodyWasRead(ILogger logger, string? endpoint);
+
     [LoggerMessage(Level = LogLevel.Warning, Message = "The outcome of a request to {Endpoint} is unknown. {Cause}")]
     public static partial void LogUnknown(ILogger logger, string? endpoint, string cause);
 

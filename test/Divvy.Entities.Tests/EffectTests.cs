@@ -35,6 +35,27 @@ public sealed class EffectTests
         world.Log.Text.ShouldContain($"The effect Outside/Work of Clerk/k ({id}) failed attempt 1. System.FormatException");
     }
 
+    [Theory]
+    [InlineData(false, "Outside/Work", "step", 0)]
+    [InlineData(true, "Outside/Brief", "", 1)]
+    public async Task Effect_ThatGainsOrLosesItsResultWhileItWaits_ShiftsNoArgument(bool hadResult, string method, string notes, int parked)
+    {
+        await using var world = await World.StartAsync(1);
+        world.Script.Fail("step");
+        await (hadResult ? world.Clerk("k").StartManyAsync("step", 1) : world.Clerk("k").StartUnhandledAsync("step"));
+        await world.Cluster.WaitForEntitiesAsync();
+        var (name, stored) = (await world.ValuesAsync("k", ValueKind.Effect, nameof(Clerk))).Single();
+        var effect = Message.Parser.ParseFrom(stored.Bytes);
+        effect.Invocation.Method = method;
+        await world.WriteAsync("k", ValueNames.Of(nameof(Clerk), ValueKind.Effect, name), StoredValue.Due(effect.ToByteArray(), stored.TimeMs));
+        world.Script.Steps.Clear();
+
+        await world.AdvanceAsync(longestDelay);
+
+        string.Concat(await world.Clerk("k").NotesAsync()).ShouldBe(notes);
+        (await world.ValuesAsync("k", ValueKind.Parked, nameof(Clerk))).Count.ShouldBe(parked);
+    }
+
     [Fact]
     public async Task Cancellation_ThatIsTooLargeForItsHandler_IsParked()
     {

@@ -29,6 +29,32 @@ public sealed class InterruptedTurnTests
     }
 
     [Fact]
+    public async Task Timer_WhoseValuesAnImportDeletesWhileItRuns_StoresNothing()
+    {
+        await using var world = await World.StartAsync(1);
+        var held = world.Script.Hold("paid");
+        world.Programs["pay"] = async run =>
+        {
+            await run.Entities.Get<Probe>("wallet").AppendAsync("pay");
+            await world.Script.RunAsync("paid", default);
+            return "paid";
+        };
+        await world.Scripted("k").RunInAsync(TimeSpan.Zero, "pay");
+        await world.EnteredAsync("paid");
+
+        foreach (var kind in (ValueKind[])[ValueKind.Timer, ValueKind.Run, ValueKind.Begun])
+        {
+            foreach (var name in (await world.ValuesAsync("k", kind, nameof(Scripted))).Keys)
+                await world.WriteAsync("k", ValueNames.Of(nameof(Scripted), kind, name), null);
+        }
+
+        held.SetResult();
+        await world.Cluster.WaitForEntitiesAsync();
+
+        (await world.Scripted("k").ResultsAsync()).ShouldBeEmpty();
+    }
+
+    [Fact]
     public async Task Call_InterruptedByACrash_FinishesBeforeReads()
     {
         await using var world = await World.StartAsync(3);
@@ -208,6 +234,44 @@ public sealed class InterruptedTurnTests
 
         (await call).ShouldBe("RanToCompletion");
         world.Script.RunsOf("refund").ShouldBe(0);
+    }
+
+    [Fact]
+    public async Task Call_WhoseJournalHasExpired_IsReported()
+    {
+        await using var world = await World.StartAsync(3);
+        await InterruptAsync(world, "call", () => world.Clock.Advance(TimeSpan.FromDays(30)));
+
+        await world.Cluster.WaitForEntitiesAsync();
+
+        world.Script.RunsOf("paid").ShouldBe(1);
+        world.Log.Lines.ShouldContain(line => line.StartsWith("A call of Biller 'k' was interrupted", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Call_ThatIsImportedOverAnEntityInMemory_FinishesBeforeReads()
+    {
+        await using var world = await World.StartAsync(1);
+        List<(string Name, StoredValue Value)> exported = [];
+        world.Script.Steps["paid"] = async _ =>
+        {
+            foreach (var kind in (ValueKind[])[ValueKind.Run, ValueKind.Begun])
+            {
+                var values = await world.ValuesAsync("k", kind, nameof(Biller));
+                exported.AddRange(values.Select(one => (ValueNames.Of(nameof(Biller), kind, one.Key), one.Value)));
+            }
+        };
+        await world.Biller("k").PayAsync("");
+        foreach (var name in (await world.ValuesAsync("k", ValueKind.Slot, nameof(Biller))).Keys)
+            await world.WriteAsync("k", ValueNames.Of(nameof(Biller), ValueKind.Slot, name), null);
+        await world.WriteAsync("k", nameof(Biller), null);
+        (await world.Biller("k").ItemsAsync()).ShouldBeEmpty();
+        world.Script.Steps["paid"] = _ => Task.CompletedTask;
+
+        foreach (var (name, value) in exported)
+            await world.WriteAsync("k", name, value);
+
+        (await world.Biller("k").ItemsAsync()).ShouldBe(["paid"]);
     }
 
     [Fact]

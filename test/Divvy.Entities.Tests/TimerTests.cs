@@ -31,19 +31,21 @@ public sealed class TimerTests
         await FireThroughACrashAsync(world, timers: 5000);
     }
 
-    [Fact]
-    public async Task Timer_CancelledOrReplacedWhileItsFiringWaits_DoesNotFire()
+    [Theory]
+    [InlineData("cancelled", "replaced")]
+    [InlineData("replaced", "cancelled")]
+    public async Task Timer_CancelledOrReplacedWhileItsFiringWaits_DoesNotFire(string queued, string behind)
     {
         await using var world = await World.StartAsync(1);
-        await world["k"].InAsync("cancelled", Hour, "cancelled");
-        await world["k"].InAsync("replaced", Hour, "replaced");
+        await world["k"].InAsync(queued, 0.5 * Hour, queued);
+        await world["k"].InAsync(behind, Hour, behind);
         var held = world.Script.Hold("slow");
         Task[] calls = [world["k"].CancelAsync("cancelled", "slow"), world["k"].InAsync("replaced", Hour, "later")];
         await world.EnteredAsync("slow");
 
         world.Clock.Advance(Hour);
         var shard = (EntityShard)world.ShardsOf("k").Require(Core.Keys.KeyHash.Of("k")).Worker!;
-        await Eventually.Until(() => shard.Turns.Activations.WaitingCount == 3, "two firings in the queue");
+        await Eventually.Until(() => shard.Turns.Activations.WaitingCount == 2, "a firing in the queue");
         held.SetResult();
         await Task.WhenAll(calls);
         await world.Cluster.WaitForEntitiesAsync();
@@ -67,6 +69,19 @@ public sealed class TimerTests
         await world.AdvanceAsync(0.5 * Hour);
 
         (await world["k"].ItemsAsync()).Count.ShouldBe(fired + 1);
+    }
+
+    [Fact]
+    public async Task Timers_OfOneEntity_AfterAnOutage_FireInTheOrderOfTheirTimes()
+    {
+        await using var world = await World.StartAsync(1);
+        await world["k"].EveryAsync("bill", Hour, MissedOccurrences.FireAll);
+        await world["k"].InAsync("end", 3.5 * Hour, "end");
+        await world["k"].InAsync("remind", 2.5 * Hour, "remind");
+
+        await world.AdvanceAsync(4.5 * Hour);
+
+        (await world["k"].ItemsAsync()).ShouldBe(["bill", "bill", "remind", "bill", "end", "bill"]);
     }
 
     [Theory]

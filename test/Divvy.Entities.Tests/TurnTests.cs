@@ -324,6 +324,19 @@ public sealed class TurnTests
     }
 
     [Fact]
+    public async Task State_WithOneOfTwoDefaults_IsTheSameFromItsFirstReadOn()
+    {
+        await using var world = await World.StartAsync(1, options => options.MaxIdleBytes = 0, more: services => services.AddEntity<Coin>());
+        for (var key = 0; key < 30; key++)
+        {
+            var coin = world.ClientFor("k").Get<Coin>($"{key}");
+            var first = await coin.PeekAsync();
+
+            (await coin.PeekAsync(), await coin.TakeAsync(), await coin.PeekAsync()).ShouldBe((first, first, first));
+        }
+    }
+
+    [Fact]
     public async Task State_WithARandomDefault_IsTheSameFromItsFirstReadOn_WithoutCreatingTheEntity()
     {
         await using var world = await World.StartAsync(3, options => options.MaxIdleBytes = 0, more: services => services.AddEntity<Token>());

@@ -15,5 +15,9 @@ internal sealed record HostedType(EntityType Type, Type Class, Func<IServiceProv
     public NewState? Initial { get; set; }
 
     /// <summary>The bytes of a new state, which hold only for the serializer that has written them.</summary>
-    internal sealed record NewState(ShapeCodec Codec, byte[]? Bytes);
+    internal sealed record NewState(ShapeCodec Codec, byte[]? Bytes)
+    {
+        /// <summary>New states differ, so one that equals <see cref="Bytes"/> does so by chance.</summary>
+        public bool Varies { get; set; }
+    }
 }

@@ -26,6 +26,7 @@ public sealed class PendingEffect<TResult>
     public PendingEffect<TResult> Then(Delegate onResult, Delegate? onFailure = null)
     {
         message.Effect.OnResult = Replace(message.Effect.OnResult, onResult);
+        message.Effect.OnResult.TakesResult = typeof(TResult) != typeof(ValueTuple);
         return onFailure is null ? this : OnFailure(onFailure);
     }
 

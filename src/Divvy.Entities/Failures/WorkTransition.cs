@@ -56,8 +56,19 @@ internal readonly record struct WorkTransition(WorkStep Step, Message Message, l
         var step = WorkMachine.Next(state, WorkInput.Success);
         if (step != WorkStep.HandleResult)
             return new(step, work);
-        var call = work.Effect.OnResult.ToMessage(reply.HasResult ? reply.Result : null, work);
-        if (reply.WholeResult is { } whole)
+        // A later version of the effect can have gained or lost its result, which would shift the arguments.
+        var handler = work.Effect.OnResult;
+        var takesResult = handler is { HasTakesResult: true, ArgumentCount: > 0 }
+            ? handler.TakesResult
+            : reply.HasResult;
+        if (takesResult && !reply.HasResult)
+        {
+            var lost = $"The effect has succeeded, but this version of it has no result for {handler.Method}.";
+            return After(state, work, EntityReply.Failed(Outcome.TooLarge, lost), FailurePolicy.None, context);
+        }
+
+        var call = handler.ToMessage(takesResult ? reply.Result : null, work);
+        if (takesResult && reply.WholeResult is { } whole)
             call.Invocation.SetWhole(0, whole);
         if (context.CanStore(call))
             return new(step, call);

@@ -27,6 +27,12 @@ internal static partial class EntityLog
             + " {Cause}")]
     public static partial void NotFinished(ILogger logger, EntityTurn turn, string cause);
 
+    [LoggerMessage(
+        Level = LogLevel.Error,
+        Message = "A call of {Type} '{Key}' was interrupted more than seven days ago, and cannot be finished. Its own"
+            + " changes are lost, and its changes of other entities stay: check those.")]
+    public static partial void JournalExpired(ILogger logger, string type, string key);
+
     [LoggerMessage(Level = LogLevel.Warning, Message = "Disposing an entity or one of its services failed.")]
     public static partial void DisposeFailed(ILogger logger, Exception failure);
 }

@@ -30,6 +30,7 @@ internal sealed class TurnCalls : JournaledCalls
     private volatile bool isInStore;
 
     private volatile bool hasMark;
+    private volatile bool isMarkStored;
 
     private TurnCalls(EntityTurn turn, StoredJournal stored, List<JournalPage> pages)
         : base(Open(turn, pages), turn.Context.Transport, turn.Thread)
@@ -42,6 +43,9 @@ internal sealed class TurnCalls : JournaledCalls
 
     /// <summary>This run has stored a <see cref="BegunMark"/>, or may have.</summary>
     public bool HasMark => hasMark;
+
+    /// <summary>That mark is known to be stored, and only the turn's last commit removes it.</summary>
+    public bool IsMarkStored => isMarkStored;
 
     protected override string Subject => turn.ToString();
 
@@ -101,6 +105,7 @@ internal sealed class TurnCalls : JournaledCalls
         End();
         if (!hasMark || HasEffects || turn.Caller.HasLostShard)
             return;
+        isMarkStored = false;
         turn.Shard.Write(turn.Key, transaction =>
         {
             BegunMark.Remove(turn, transaction);
@@ -179,7 +184,8 @@ internal sealed class TurnCalls : JournaledCalls
         var values = pages.ConvertAll(page => (stored.PageAt(page.Index), ValueOf(page.Bytes)));
         // The mark shares the commit of the page that completes the journal.
         var shared = Math.Min(1, values.Count);
-        if (!hasMark && !turn.IsResumed)
+        var addsMark = !hasMark && !turn.IsResumed;
+        if (addsMark)
         {
             var mark = BegunMark.Describe(turn, stored.Name);
             values = [.. mark[..^1], .. values, mark[^1]];
@@ -192,6 +198,7 @@ internal sealed class TurnCalls : JournaledCalls
             await WriteAsync([value]).ConfigureAwait(false);
         if (shared > 0)
             await WriteAsync(values[^shared..]).ConfigureAwait(false);
+        isMarkStored |= addsMark;
     }
 
     private static long Ms(TimeSpan span) => (long)span.TotalMilliseconds;
@@ -217,6 +224,7 @@ internal sealed class TurnCalls : JournaledCalls
             // Checked under the shard's lock, so a turn that has ended cannot overwrite what came after it.
             turn.ThrowIfTimedOut();
             turn.Source.ThrowIfDropped(turn, transaction);
+            BegunMark.ThrowIfRemoved(turn, transaction);
             values.ForEach(one => transaction.Store(one.Key, one.Value));
             turn.Source.StoreWithJournal(turn, transaction);
         });

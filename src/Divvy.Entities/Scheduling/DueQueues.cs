@@ -28,7 +28,7 @@ internal sealed class DueQueues
     {
         this.classes = classes;
         this.maxQueued = maxQueued;
-        Timers = Register(new(MaxRunning, MaxForOneEntity, value => value.Key));
+        Timers = Register(new(MaxRunning, maxInGroup: 1, GroupOfTimer));
         Messages = Register(new(MaxRunning, MaxForOneEntity, value => ValueNames.Parse(value.Name)!.Value.Tail));
     }
 
@@ -60,6 +60,11 @@ internal sealed class DueQueues
 
     public EffectQueues OfLane(StateKey lane) =>
         OfEffects(EffectNames.ClassOf(ValueNames.Parse(lane.Name)!.Value.Tail));
+
+    /// <summary>An entity's timers run one after the other, because the next occurrence of one can be due before
+    /// another. Other work must not wait behind them, as a timer can wait for it.</summary>
+    private static string GroupOfTimer(StateKey value) =>
+        $"{value.Key}\0{(ValueNames.Parse(value.Name) is (var type, ValueKind.Timer, _) ? type : value.Name)}";
 
     private EffectQueues OfEffects(string name)
     {

@@ -50,7 +50,7 @@ internal sealed class WakeQueue(int maxRunning, int maxInGroup, Func<StateKey, s
             var group = groups.GetValueOrDefault(name) ?? (groups[name] = new());
             if (group.Running == maxInGroup)
             {
-                (group.Held ??= []).Enqueue((work, at));
+                (group.Held ??= new()).Enqueue(work, at);
                 continue;
             }
 
@@ -70,11 +70,11 @@ internal sealed class WakeQueue(int maxRunning, int maxInGroup, Func<StateKey, s
             order.Enqueue(work, (dueMs, added++));
         var name = groupOf(work);
         var group = groups[name];
-        while (group.Held?.TryDequeue(out var held) == true)
+        while (group.Held?.TryDequeue(out var held, out var at) == true)
         {
-            if (!IsWaiting(held.Work, held.At.DueMs))
+            if (!IsWaiting(held, at.DueMs))
                 continue;
-            order.Enqueue(held.Work, held.At);
+            order.Enqueue(held, at);
             break;
         }
 
@@ -89,6 +89,6 @@ internal sealed class WakeQueue(int maxRunning, int maxInGroup, Func<StateKey, s
     {
         public int Running { get; set; }
 
-        public Queue<(StateKey Work, (long DueMs, long Order) At)>? Held { get; set; }
+        public PriorityQueue<StateKey, (long DueMs, long Order)>? Held { get; set; }
     }
 }

@@ -36,6 +36,10 @@ internal sealed class Activation(string type, string key)
     /// </summary>
     public bool MayHaveBegunMark { get; set; }
 
+    /// <summary>The shard's count of operators' writes when the mark was last looked for. An import can bring one.
+    /// </summary>
+    public int SeenOperatorWrites { get; set; }
+
     public int IdleTicks { get; set; }
 
     /// <summary>None of its turns has ended yet.</summary>

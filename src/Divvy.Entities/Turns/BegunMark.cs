@@ -69,6 +69,24 @@ internal static class BegunMark
         return (EntityRequest.Parser.ParseFrom(request.ToArray()), mark.Seed);
     }
 
+    /// <summary>Whether the mark is older than the journal of a call gets.</summary>
+    public static bool HasExpired(EntityTurn turn)
+    {
+        using var view = turn.Shard.View();
+        var nowMs = turn.Context.NowMs;
+        return view.Ahead(KeyOf(turn))?.DueMs is { } dueMs
+            && nowMs - DueTimes.RankOf(dueMs, nowMs) >= Life.TotalMilliseconds;
+    }
+
+    /// <summary>An import that has deleted the mark of a running turn has also taken back the calls of that turn.
+    /// </summary>
+    /// <exception cref="ShardStoreException">The turn must start again.</exception>
+    public static void ThrowIfRemoved(EntityTurn turn, ShardTransaction transaction)
+    {
+        if ((turn.IsResumed || turn.Calls?.IsMarkStored == true) && !transaction.Contains(KeyOf(turn)))
+            throw new ShardStoreException(ShardStoreFailure.Unavailable, "An operator has replaced the entity.");
+    }
+
     public static void Remove(EntityTurn turn, ShardTransaction transaction)
     {
         if (transaction.Find(KeyOf(turn)) is not { } stored)

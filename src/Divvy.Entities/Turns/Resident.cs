@@ -25,17 +25,14 @@ internal sealed class Resident
         var type = turn.Hosted!;
         var key = new StateKey(turn.Key, turn.Type);
         if (type.Initial is not { } initial || initial.Codec != Codec)
-        {
-            holder.Load(key, null, context.Store);
-            initial = new(Codec, NewStates.Save(context, holder));
-            type.Initial = initial;
-        }
+            type.Initial = initial = Sample(context, holder, key);
 
         holder.Load(key, stored, context.Store);
         Loaded = NewStates.Save(context, holder);
         Unchanged = stored is null ? initial.Bytes : Loaded;
-        if (stored is null && Loaded != NewStates.Incomplete && !AreEqual(Loaded, initial.Bytes))
+        if (stored is null && Loaded != NewStates.Incomplete && (initial.Varies || !AreEqual(Loaded, initial.Bytes)))
         {
+            (initial.Varies, Unchanged) = (true, null);
             Loaded = StateDraft.Adopt(turn, holder, Loaded!);
             IsDraft = true;
         }
@@ -101,5 +98,20 @@ internal sealed class Resident
         Loaded = state;
         Unchanged = state;
         IsDraft = false;
+    }
+
+    /// <summary>A default that is chosen from a few values shows only in several samples.</summary>
+    private HostedType.NewState Sample(EntityContext context, Entity holder, StateKey key)
+    {
+        const int Samples = 32;
+        holder.Load(key, null, context.Store);
+        var initial = new HostedType.NewState(Codec, NewStates.Save(context, holder));
+        for (var taken = 1; taken < Samples && !initial.Varies && initial.Bytes != NewStates.Incomplete; taken++)
+        {
+            holder.Load(key, null, context.Store);
+            initial.Varies = !AreEqual(NewStates.Save(context, holder), initial.Bytes);
+        }
+
+        return initial;
     }
 }

@@ -22,6 +22,8 @@ internal sealed class Resumption(EntityContext context, OpenShard shard, TurnRun
 
         if (await FindSourceAsync(finder, cancellationToken).ConfigureAwait(false) is not { } source)
         {
+            if (BegunMark.HasExpired(finder))
+                EntityLog.JournalExpired(context.Log, finder.Type, finder.Key);
             await ReleaseAsync(finder).ConfigureAwait(false);
             return;
         }

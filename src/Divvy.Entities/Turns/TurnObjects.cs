@@ -153,7 +153,8 @@ internal sealed class TurnObjects(EntityTurn turn, Activation activation, Stored
             turn.Changes.SetState(next);
         written.Written(next, state);
         // The next turn decides whether the new state needs a draft.
-        var mayNeedDraft = isCleared && !Resident.AreEqual(state, turn.Hosted!.Initial?.Bytes);
+        var mayNeedDraft = isCleared
+            && (turn.Hosted!.Initial?.Varies == true || !Resident.AreEqual(state, turn.Hosted.Initial?.Bytes));
         // The next turn must see the same state as after a restart (E35).
         if (mayNeedDraft || (isInexact && next is not null))
             Discard();

@@ -184,8 +184,10 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
         if (isNew && view.Ahead(Erasure.KeyOf(turn.Type, turn.Key)) is not null)
             return Obstacle.Deletion;
         // So does a turn that ends without its commit.
-        if ((isNew || activation.MayHaveBegunMark) && !turn.IsResumed)
+        if ((isNew || activation.MayHaveBegunMark || activation.SeenOperatorWrites != shard.OperatorWrites)
+            && !turn.IsResumed)
         {
+            activation.SeenOperatorWrites = shard.OperatorWrites;
             activation.MayHaveBegunMark = view.Ahead(BegunMark.KeyOf(turn)) is not null;
             if (activation.MayHaveBegunMark && !turn.IgnoresBegunMark)
                 return Obstacle.InterruptedTurn;
@@ -280,6 +282,7 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
         {
             transaction.IsOfOperator = turn.IsOfOperator;
             turn.Source.ThrowIfDropped(turn, transaction);
+            BegunMark.ThrowIfRemoved(turn, transaction);
             var current = turn.IsOfFormerIncarnation ? null : transaction.Find(new(turn.Key, turn.Type));
             if (HasFailed(turn.Dependency) || !Resident.AreEqual(current?.Bytes, stored?.Bytes))
             {

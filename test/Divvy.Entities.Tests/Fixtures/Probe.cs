@@ -132,6 +132,14 @@ public sealed class Token : Entity<Token.Random>
     }
 }
 
+public sealed class Coin() : Entity<bool[]>(() => [Random.Shared.Next(2) == 0])
+{
+    public bool Take() => State[0];
+
+    [ReadOnly]
+    public bool Peek() => State[0];
+}
+
 public sealed class Aging : Entity<Aging.Birth>
 {
     [ReadOnly]

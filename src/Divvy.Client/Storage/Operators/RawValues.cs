@@ -24,6 +24,7 @@ internal sealed class RawValues(OpenShards shards)
         }
         finally
         {
+            shard.NoteOperatorWrite();
             if (page is { } held)
                 shard.Loader!.Release(held);
         }

@@ -21,6 +21,8 @@ internal sealed class OpenShard
     // Not disposed: it has no timer, and a write may still hold its token.
     private readonly CancellationTokenSource closed = new();
 
+    private int operatorWrites;
+
     public OpenShard(ShardContext shard, ShardValues values, long claimed, Tenancy tenancy, IShardServices services)
     {
         Shard = shard;
@@ -82,6 +84,9 @@ internal sealed class OpenShard
 
     public bool AreWritesPaused => services.Pause is { Writes: true };
 
+    /// <summary>Changes after an operator has written a value, which no object in memory has seen.</summary>
+    public int OperatorWrites => Volatile.Read(ref operatorWrites);
+
     /// <summary>Changes with every write, and with the owner.</summary>
     public string Version => $"{Claim.Generation}/{committer.Sequence}";
 
@@ -113,6 +118,8 @@ internal sealed class OpenShard
                 return values.Observe(services.Time.GetUtcNow().ToUnixTimeMilliseconds());
         }
     }
+
+    public void NoteOperatorWrite() => Interlocked.Increment(ref operatorWrites);
 
     public StoredValue? Read(StateKey key)
     {

@@ -36,7 +36,7 @@ tests:
       - {series: 'divvy_values_commit_error_rate{job="divvy",namespace="game"}', values: 0x20 1x20}
       - {series: 'divvy_shapes_rejected{job="divvy",namespace="game",instance_id="b",change="A class is gone"}', values: _x21 1x20}
       - {series: 'divvy_entity_key_space_seconds{job="divvy",namespace="game"}', values: 3000x20 900x20}
-      - {series: 'divvy_quarantined{job="divvy",namespace="game",kind="message",key="shop",method="Catalog.Index"}', values: _x21 1x20}
+      - {series: 'divvy_quarantined{job="divvy",namespace="game",kind="message",method="Catalog.Index"}', values: _x21 1x20}
       - {series: 'divvy_database_failing_instances{job="divvy",namespace="game"}', values: 0x20 1x20}
     promql_expr_test:
       - {expr: ALERTS, eval_time: 20m, exp_samples: []}

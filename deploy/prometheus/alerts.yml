@@ -201,9 +201,9 @@ groups:
           summary: "At the current rate, {{ $labels.namespace }} rejects new idempotency keys in {{ $value | humanizeDuration }}."
           runbook: "Raise Divvy:Entities:MaxIdempotencyBytes, or lower IdempotencyRetention, see docs/guides/idempotency.md#space-for-keys"
       - alert: DivvyWorkIsQuarantined
-        expr: max by (job, namespace, kind, key, method) (divvy_quarantined) > 0
+        expr: max by (job, namespace, kind, method) (divvy_quarantined) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "The {{ $labels.kind }} {{ $labels.method }} of {{ $labels.key }} has crashed instances of {{ $labels.namespace }}, and is not run."
+          summary: "The {{ $labels.kind }} {{ $labels.method }} has crashed instances of {{ $labels.namespace }}, and is not run for the keys in `divvy quarantine list`."
           runbook: "Fix the cause, and run `divvy quarantine release`, see docs/operate/quarantine.md#what-a-quarantine-does"

@@ -35,7 +35,7 @@ internal static class ServerGauges
             var led = server.Controllers.Led.ToHashSet(StringComparer.Ordinal);
             return PerNamespace(mirror, space => led.Contains(space.Name) ? 1 : 0);
         });
-        metrics.Gauge("divvy.quarantined", "1 for each key and method that has ended several processes.", () =>
+        metrics.Gauge("divvy.quarantined", "Keys whose work has ended several processes, by kind and method.", () =>
             Quarantined(mirror.Current, server.Time.GetUtcNow().ToUnixTimeMilliseconds()));
         new LoadGauges(metrics.Meter, mirror).AddAll();
         new MonitoringGauges(metrics.Meter, mirror, server.History.Stores, server.Time).AddAll();
@@ -70,16 +70,17 @@ internal static class ServerGauges
         where needed is not null
         select CoordinationMetrics.Measure(needed.Value, CoordinationMetrics.Tag("namespace", name));
 
+    /// <summary>It has no keys, because everybody can read the metrics.</summary>
     private static IEnumerable<Measurement<long>> Quarantined(StoreSnapshot snapshot, long nowMs) =>
         from name in snapshot.Names
         let space = CoordinationMetrics.Tag("namespace", name)
-        from suspect in snapshot.Cluster.CrashesOf(name).Record.QuarantinedAt(nowMs).DefaultIfEmpty()
-        select suspect?.Work is not { } work ? CoordinationMetrics.Measure(0, space) : CoordinationMetrics.Measure(
-            1,
+        let suspects = snapshot.Cluster.CrashesOf(name).Record.QuarantinedAt(nowMs)
+        from keys in suspects.GroupBy(suspect => (suspect.Work.KindText, suspect.Work.Method)).DefaultIfEmpty()
+        select keys is null ? CoordinationMetrics.Measure(0, space) : CoordinationMetrics.Measure(
+            keys.Count(),
             space,
-            CoordinationMetrics.Tag("kind", work.KindText),
-            CoordinationMetrics.Tag("key", work.Key),
-            CoordinationMetrics.Tag("method", work.Method));
+            CoordinationMetrics.Tag("kind", keys.Key.KindText),
+            CoordinationMetrics.Tag("method", keys.Key.Method));
 
     private static IEnumerable<Measurement<long>> ShardsByPhase(StoreMirror mirror)
     {

@@ -44,6 +44,7 @@ internal sealed class ClusterNode : INodeRuntime
         IDisk? disk = null;
         try
         {
+            settings.CheckDataDirectory(loggers.CreateLogger<ShardNode>().Escaped());
             var slot = settings.TakeSlot();
             disk = slot?.Disk;
             port = slot?.TakePort() ?? settings.TakePort();

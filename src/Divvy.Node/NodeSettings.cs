@@ -111,6 +111,13 @@ internal sealed class NodeSettings
         return address is null ? LocalSlot.Take(RootOf(service), options.Port) : null;
     }
 
+    /// <inheritdoc cref="MisplacedData.Check"/>
+    public void CheckDataDirectory(ILogger logger)
+    {
+        if (Said(options.DataDirectory) is { } directory && !options.Memberless && Database is null)
+            MisplacedData.Check(directory, RootOf(service), logger);
+    }
+
     public NodePort TakePort() =>
         listen is { } own ? NodePort.Take(own.Address.ToString(), own.Port, 1)
         : address is not null ? NodePort.Take(address.IdnHost, address.Port, picksPort ? PeerBook.MaxAddresses : 1)

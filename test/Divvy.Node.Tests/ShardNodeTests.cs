@@ -127,6 +127,23 @@ public sealed class ShardNodeTests : IAsyncLifetime
     }
 
     [Fact, Trait("Category", "Slow")]
+    public async Task DataDirectory_AboveOrBesideTheData_IsReported()
+    {
+        var port = FreePort.Probe();
+        var data = folder.File(Path.Combine("n0", "game", "7400"));
+        var first = Node("n0", port, $"DataDirectory={data}");
+        await first.StartAsync();
+        await first.DisposeAsync();
+        using var log = new CollectedLog(LogLevel.Warning);
+
+        var failure = await Should.ThrowAsync<ShardServerException>(async () => await Node("n0", port).StartAsync());
+        MisplacedData.Check(folder.File("empty"), Path.GetDirectoryName(data)!, log);
+
+        failure.Message.ShouldContain($"but {data} does");
+        log.Text.ShouldContain($"although {data} has some");
+    }
+
+    [Fact, Trait("Category", "Slow")]
     public async Task Clone_OfARunningNode_IsRejectedWithBothAddresses()
     {
         var (port, clonePort) = (FreePort.Probe(), FreePort.Probe());

@@ -13,6 +13,9 @@ internal sealed class EntityReplacement(ImportWrites writes, ImportFile file, Im
     /// <summary>How many stored values it has deleted.</summary>
     public int Deleted { get; private set; }
 
+    /// <inheritdoc cref="ImportComparison.HasReadOnItsOwn"/>
+    public bool HasReadOnItsOwn => comparison?.HasReadOnItsOwn == true;
+
     private bool ReplacesAll => scope is ImportScope.Replace;
 
     /// <summary>Finds out what the import replaces, and pauses the writes if it replaces anything.</summary>

@@ -20,11 +20,22 @@ internal sealed class ImportComparison(IEnumerable<string> knownClasses)
     private readonly HashSet<UInt128> overwritten = [];
     private readonly Dictionary<UInt128, StoredEntity> trees = [];
 
+    /// <summary>The epochs of the stored partitions that have delivered a record.</summary>
+    private readonly Dictionary<string, long> epochs = [];
+
+    /// <summary>How many states the file has of entities of which nothing is stored.</summary>
+    private int revivedStates;
+
     /// <summary>Whether the file has an entity of which something is stored.</summary>
     public bool Overlaps => entities.Values.Any(entity => entity.IsInFile && IsEntity(entity));
 
-    /// <summary>How many stored entities have a history that the file lacks.</summary>
-    public int CountTakenBack() => entities.Values.Count(one => one is { IsInFile: true, Facts: > 0 } && IsEntity(one));
+    /// <summary>Whether a source has delivered records here under another epoch than the file's.</summary>
+    public bool HasReadOnItsOwn { get; private set; }
+
+    /// <summary>How many entities have a history that the file lacks: they have changed since, or have ended something
+    /// that the file brings back.</summary>
+    public int CountTakenBack() => revivedStates
+        + entities.Values.Count(one => one.IsInFile && (one.Facts > 0 || one.GetsValuesBack) && IsEntity(one));
 
     /// <summary>How many stored entities and records of requests the file lacks.</summary>
     public int CountOthers() => entities.Values.Count(one =>
@@ -39,16 +50,29 @@ internal sealed class ImportComparison(IEnumerable<string> knownClasses)
             entity.Facts++;
         if (KeyCollections.TreeOf(value) is { } tree)
             trees[Digest(value.Key, tree)] = entity;
+        if (CheckpointOf(value) is { Newest: not null } checkpoint)
+            epochs[value.Key] = checkpoint.Epoch;
     }
 
     public void AddImported(ValueView value)
     {
+        if (CheckpointOf(value) is { } checkpoint && epochs.TryGetValue(value.Key, out var epoch))
+            HasReadOnItsOwn |= epoch != checkpoint.Epoch;
         if (entities.GetValueOrDefault(EntityOf(value, out _)) is not { } entity)
+        {
+            revivedStates += value.Name is not NoClass && classes.Contains(value.Name) ? 1 : 0;
             return;
+        }
+
         entity.IsInFile = true;
         var id = Digest(value.Key, value.Name);
         if (!unmatched.Remove(id, out var content))
+        {
+            // A timer that is gone has fired or was cancelled.
+            entity.GetsValuesBack |= IsFact(value.Name) || ValueKinds.Of(value.Name) is ValueKind.Timer;
             return;
+        }
+
         overwritten.Add(id);
         if (content == Digest(value.Bytes) && IsFact(value.Name))
             entity.Facts--;
@@ -95,6 +119,18 @@ internal sealed class ImportComparison(IEnumerable<string> knownClasses)
         }
     }
 
+    private static SourceCheckpoint? CheckpointOf(ValueView value)
+    {
+        try
+        {
+            return value.Name == SourceCheckpoint.Name ? SourceCheckpoint.Parser.ParseFrom(value.Bytes) : null;
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            return null;
+        }
+    }
+
     private static UInt128 Digest(string key, string name) =>
         Digest(Encoding.UTF8.GetBytes($"{key.Length}:{key}{name}"));
 
@@ -121,6 +157,9 @@ internal sealed class ImportComparison(IEnumerable<string> knownClasses)
         public string Class => name;
 
         public bool IsInFile { get; set; }
+
+        /// <summary>The file has a fact or a timer of it that is not stored.</summary>
+        public bool GetsValuesBack { get; set; }
 
         /// <summary>How many of its stored facts the file lacks, or has with another content.</summary>
         public int Facts { get; set; }

@@ -12,6 +12,10 @@ internal sealed class ValueImport(AdminCall call, TransferRun run)
     /// </summary>
     private const int BatchBytes = 1 << 20;
 
+    private const string SourcesHaveRun =
+        "Warning: this namespace has read a log of the file on its own, so the effects of those records have run with"
+        + " other identifiers. Check them at their providers. Divvy:Entities:IsPaused keeps a new service from that.";
+
     private readonly ValueClient client = new(call);
     private readonly Queue<ValueView> projectionRecords = [];
     private long expired;
@@ -96,6 +100,8 @@ internal sealed class ValueImport(AdminCall call, TransferRun run)
     {
         var entities = new EntityReplacement(writes, file, options.Scope);
         await entities.CheckAsync(cancel);
+        if (entities.HasReadOnItsOwn)
+            await call.Console.Error.WriteLineAsync(SourcesHaveRun, CancellationToken.None);
         var shapes = new ShapeTransfer(call, run);
         await shapes.PrepareAsync(file.Shapes, options.IsAsStored, cancel);
         if (file.MayHaveEntities)

@@ -9,9 +9,9 @@ internal static class ProductionChecks
     private const string Page = "docs/start/production.md";
     private const int MinInstances = 3;
 
-    private const string MoveData = "Stop one node at a time, move its data to a persistent disk, set"
-        + " Divvy:Node:DataDirectory to it, and wait for /ready. Nodes that all start with empty directories form an"
-        + " empty cluster.";
+    private const string MoveData = "Stop one node at a time. Move the directory that its line 'Node is ready' names to"
+        + " a persistent disk, set Divvy:Node:DataDirectory to it, and wait for /ready. Nodes that all start with empty"
+        + " directories form an empty cluster.";
 
     /// <summary>A daily backup can be late.</summary>
     private const int MaxBackupHours = 26;
@@ -94,7 +94,8 @@ internal static class ProductionChecks
 
     private static IEnumerable<CheckResult> Redundancy(DoctorFacts facts)
     {
-        const string Advice = $"Run at least three, on separate machines: {Page}#4-start-three-nodes.";
+        const string Advice = "Run at least three, on separate machines, and add them while the existing one runs:"
+            + $" {Page}#4-start-three-nodes.";
         var voters = facts.Store.Members.Count(member => !member.IsLearner);
         var absent = facts.Store.Members.Count(member => !member.IsLearner && facts.Store.IsAbsent(member));
         if (voters == 0)

@@ -8,7 +8,7 @@ namespace Divvy.Node.Life;
 /// <summary>A node's card, whose record is on disk before it is shown. One writer, any readers.</summary>
 internal sealed class NodeIdentity
 {
-    private const string FileName = "node.json";
+    public const string FileName = "node.json";
     private const string NewFileName = "node.json.new";
 
     private readonly INodeWorld world;

@@ -61,6 +61,12 @@ internal static partial class NodeLog
         + " without it. Nodes with the same fixed list in Peers keep three voters")]
     public static partial void LeavesOneVoter(this ILogger logger, string node, string voter);
 
+    [LoggerMessage(
+        LogLevel.Warning,
+        "The node starts without data in {Directory}, although {Former} has some. To continue with that, stop the node,"
+        + " and replace the first directory with the second")]
+    public static partial void StartsBesideData(this ILogger logger, string directory, string former);
+
     [LoggerMessage(LogLevel.Warning, "Node {Node} stays a member and keeps its data: the others cannot do without it")]
     public static partial void Stays(this ILogger logger, string node);
 

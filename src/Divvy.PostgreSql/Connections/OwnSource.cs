@@ -20,6 +20,10 @@ internal sealed class OwnSource : IPrimarySource
     private readonly Lock gate = new();
     private readonly NpgsqlDataSource[] hosts;
     private readonly Task<Exception?>?[] probes;
+
+    /// <summary>The hosts that have accepted writes when they were last asked.</summary>
+    private readonly Dictionary<NpgsqlDataSource, Writable> writable = [];
+
     private volatile Writable? primary;
     private Task? firstComparison;
     private long lastProbed;
@@ -56,7 +60,8 @@ internal sealed class OwnSource : IPrimarySource
     {
         if (hosts is [var only])
             return only.OpenConnection();
-        return firstComparison is { IsCompleted: true } ? primary?.Host.OpenConnection() : null;
+        var isChosen = firstComparison is { IsCompleted: true };
+        return isChosen && primary is { } known && IsInUse(known) ? known.Host.OpenConnection() : null;
     }
 
     public void Reset()
@@ -93,7 +98,7 @@ internal sealed class OwnSource : IPrimarySource
         {
             if (TimeProvider.System.GetElapsedTime(Volatile.Read(ref lastProbed)) > compareWithin)
                 ProbeAll();
-            return known.Host;
+            return Use(known);
         }
 
         var pending = ProbeAll();
@@ -102,7 +107,7 @@ internal sealed class OwnSource : IPrimarySource
         while (pending.Count > 0 && await Task.WhenAny([.. pending, late]).ConfigureAwait(false) != late)
         {
             if (primary is { } found)
-                return found.Host;
+                return Use(found);
             var done = pending.Find(probe => probe.IsCompleted)!;
             pending.Remove(done);
             if (await done.ConfigureAwait(false) is { } failure)
@@ -111,6 +116,38 @@ internal sealed class OwnSource : IPrimarySource
 
         throw failures.OfType<ShardStoreException>().FirstOrDefault()
             ?? (Exception)new AggregateException("No host is the primary.", failures);
+    }
+
+    private bool IsInUse(Writable host) => host.Timeline.System == Timelines.SystemInUse;
+
+    /// <summary>Timelines do not order two systems, such as a server and one that was restored from its dump. So a
+    /// process stays with the one that it uses, and otherwise waits until only one accepts writes.</summary>
+    private NpgsqlDataSource Use(Writable found)
+    {
+        if (IsInUse(found))
+            return found.Host;
+        lock (gate)
+        {
+            var rivals = writable.Values.Where(other => other.Timeline.System != found.Timeline.System).ToList();
+            if (rivals.Count == 0)
+            {
+                Timelines.SystemInUse = found.Timeline.System;
+                return found.Host;
+            }
+
+            ProbeAll();
+            primary = rivals.Find(rival => IsInUse(rival) && Timelines.FindObjection(rival.Timeline) is null);
+            return primary?.Host ?? throw new ShardStoreException(
+                ShardStoreFailure.Unavailable,
+                $"The PostgreSQL hosts {NameOf(found)} and {NameOf(rivals[0])} both accept writes, and neither has been"
+                    + " a replica of the other. Stop the outdated one, or remove it from the connection string.");
+        }
+
+        static string NameOf(Writable host)
+        {
+            var settings = new NpgsqlConnectionStringBuilder(host.Host.ConnectionString);
+            return $"{settings.Host}:{settings.Port}";
+        }
     }
 
     /// <summary>A process that has seen no primary yet cannot tell a former one, so it waits for all hosts.</summary>
@@ -153,6 +190,8 @@ internal sealed class OwnSource : IPrimarySource
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
+            lock (gate)
+                writable.Remove(host);
             return failure;
         }
     }
@@ -162,6 +201,7 @@ internal sealed class OwnSource : IPrimarySource
     {
         lock (gate)
         {
+            writable[found.Host] = found;
             var objection = Timelines.FindObjection(found.Timeline);
             var stays = primary is { } current && current.Host != found.Host
                 && Timelines.FindObjection(current.Timeline) is null;
@@ -175,6 +215,7 @@ internal sealed class OwnSource : IPrimarySource
     {
         lock (gate)
         {
+            writable.Remove(host);
             if (primary?.Host == host)
                 primary = null;
         }

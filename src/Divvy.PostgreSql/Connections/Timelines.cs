@@ -20,6 +20,21 @@ internal sealed class Timelines
     private readonly Dictionary<long, uint> newest = [];
     private volatile bool isHidden;
 
+    /// <summary>The system identifier of the host that has last been used; null: none has.</summary>
+    public long? SystemInUse
+    {
+        get
+        {
+            lock (gate)
+                return field;
+        }
+        set
+        {
+            lock (gate)
+                field = value;
+        }
+    }
+
     /// <summary>Whether a host has accepted writes before.</summary>
     public bool IsKnown
     {

@@ -53,7 +53,7 @@ public sealed class DatabaseRecipeTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [InstalledFact("initdb")]
-    public async Task Recovery_ToAPointInTime_HasTheWritesUpToIt()
+    public async Task Recovery_ToAPointInTime_AfterOneThatWasTooEarly_HasTheWritesUpToIt()
     {
         var steps = Recipe.Under("Recovery to a point in time");
         await using var site = new BillingSite(postgres, hasDisk: false);
@@ -64,19 +64,27 @@ public sealed class DatabaseRecipeTests : IAsyncLifetime, IAsyncDisposable
         await postgres.StopAsync();
         await postgres.StartAsync();
         await RunAsServerAsync(steps[1]);
+        var tooEarly = await postgres.AskAsync("SELECT now()");
         await site.StartWithDueTimerAsync();
-        site.Variables["TARGET"] = await postgres.AskAsync("SELECT now()");
+        var target = await postgres.AskAsync("SELECT now()");
         await site.Bill.AddAsync(1);
         await site.StopAsync();
-        await postgres.StopAsync();
 
-        await RunAsServerAsync(steps[2]);
-        await postgres.StartAsync();
-        await Eventually.Until(async () => await postgres.AskAsync("SELECT pg_is_in_recovery()") == "f", "the end of the recovery");
-        await RunAsServerAsync(steps[3]);
+        await RecoverAsync(tooEarly);
+        await RecoverAsync(target);
 
         (await site.RunAsync(steps[4])).ShouldMatch(BillingSite.DueTimer);
         await site.ReviewAndResumeAsync();
+
+        async Task RecoverAsync(string time)
+        {
+            site.Variables["TARGET"] = time;
+            await postgres.StopAsync();
+            await RunAsServerAsync(steps[2]);
+            await postgres.StartAsync();
+            await Eventually.Until(async () => await postgres.AskAsync("SELECT pg_is_in_recovery()") == "f", "the end of the recovery");
+            await RunAsServerAsync(steps[3]);
+        }
 
         async Task RunAsServerAsync(string script)
         {

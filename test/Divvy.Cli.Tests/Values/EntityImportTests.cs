@@ -80,6 +80,16 @@ public sealed class EntityImportTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Import_ThatOnlyBringsValuesBackBesideOthers_IsRejected()
+    {
+        await ExportAsync();
+        await cluster.RunAsync("values delete ann --name Saver");
+        await Saver("eve").AddAsync(100);
+
+        (await ImportAsync("--pause", ExitCode.Usage)).ShouldContain("takes 1 of the stored entities back, and lacks 1 other");
+    }
+
+    [Fact]
     public async Task Import_OfSeparateData_KeepsTheOthers_AlsoWithTheSameKey()
     {
         await ExportAsync();

@@ -57,7 +57,8 @@ public sealed class CrashServiceTests(StoreFixture stores) : IClassFixture<Store
         var response = server.Channel.UnaryAsync(ValueMethods.SyncCrashes, request, null, patience.Token).AsTask();
         await store!.Committed.Task.Within("the commit");
         await patience.CancelAsync();
-        await Should.ThrowAsync<Exception>(response.Within("the cancellation"));
+        await Eventually.Until(() => response.IsCompleted, "the cancellation");
+        response.IsCompletedSuccessfully.ShouldBeFalse();
         store.Responds.SetResult();
         return server;
     }

@@ -42,7 +42,7 @@ public sealed class ControllerRoundTests
         var space = Space(new NamespaceConfig { Shards = 2 }, [a]);
         space = space with { Statuses = space.Statuses.Add(a.Instance, OperatorStatus.Cordoned) };
 
-        Decide(space).Steps.ShouldAllBe(step => step.Replacement!.Owner == null);
+        Decide(space).Steps.Select(step => step.Replacement!.Owner).ShouldBe([null, null]);
     }
 
     [Fact]

@@ -83,6 +83,25 @@ public sealed class FormerPrimaryTests : IAsyncLifetime
         (await PortOfAsync(Connect(former.Port, promoted.Port))).ShouldBe(promoted.Port);
     }
 
+    [InstalledFact("initdb")]
+    public async Task UnrelatedServers_ThatBothAcceptWrites_AreRejectedUntilOneStops()
+    {
+        var restored = owners.Own(new Postgres());
+        await restored.InitializeAsync();
+        await restored.AskAsync("CREATE ROLE app LOGIN PASSWORD 'secret'");
+        var source = Connect(former.Port, restored.Port);
+
+        var failure = await Should.ThrowAsync<ShardStoreException>(PortOfAsync(source));
+        failure.Message.ShouldContain($"127.0.0.1:{restored.Port}");
+        failure.Message.ShouldContain("both accept writes");
+        await former.StopAsync();
+        await Eventually.Until(async () => await Record.ExceptionAsync(() => PortOfAsync(source)) is null, "the remaining server");
+        await former.StartAsync();
+        source.Reset();
+
+        await Eventually.HoldsAsync(async () => (await PortOfAsync(source)).ShouldBe(restored.Port));
+    }
+
     private static string StringOf(int first, int second) =>
         Postgres.ConnectionTo($"127.0.0.1:{first},127.0.0.1:{second}", "app") + ";Password=secret";
 

@@ -159,7 +159,7 @@ public sealed class DeadlyWorkTests(ITestOutputHelper output)
         await ServeAllAsync(cluster, other => kind is not "activation" || !HashRange.Equal(7, 20).Contains(KeyHash.Of(other)));
         await Eventually.HoldsAsync(async () => (await cluster.RunAsync("safe")).ShouldContain($"'{listedKey}' has crashed instances"));
         (await cluster.ReadAsync("quarantine"))!.AsArray().Select(one => (string?)one!["key"]).ShouldBe([listedKey]);
-        (await cluster.GetAsync("/metrics")).ShouldMatch($$"""divvy_quarantined\{(?=.*key="{{listedKey}}").*method=".*\} 1""");
+        (await cluster.GetAsync("/metrics")).ShouldMatch("""divvy_quarantined\{(?!.*key=).*method=".*\} 1""");
         if (kind is not "activation")
             await Eventually.HoldsAsync(async () => (await ParkedKeysAsync(cluster)).ShouldBe(kind is "message" or "timer" or "effect" ? [key] : []));
         await ReleaseAsync(cluster, kind, key, listedKey);

@@ -31,7 +31,8 @@ async function post(urls, path, key, patienceMs = 60_000) {
 async function send(url, key) {
   try {
     const headers = { "Idempotency-Key": key };
-    const response = await fetch(url, { method: "POST", headers, signal: AbortSignal.timeout(10_000) });
+    const signal = AbortSignal.timeout(10_000);
+    const response = await fetch(url, { method: "POST", headers, signal, redirect: "manual" });
     return { status: response.status, retryAfter: response.headers.get("Retry-After"), body: await response.text() };
   } catch (error) {
     return { status: 0, retryAfter: null, body: String(error.cause ?? error) };

@@ -23,6 +23,13 @@ class RequestFailed(Exception):
         self.key = key
 
 
+class NoRedirect(urllib.request.HTTPRedirectHandler):
+    """The page to which a login redirects would look like a success."""
+
+    def redirect_request(self, *_):
+        return None
+
+
 def post(urls, path, key, patience=60):
     """Sends one request to each instance in turn, until it has a final response. Returns its body."""
     deadline = time.monotonic() + patience
@@ -50,7 +57,7 @@ def post(urls, path, key, patience=60):
 
 def send(request):
     try:
-        response = urllib.request.urlopen(request, timeout=10)
+        response = urllib.request.build_opener(NoRedirect).open(request, timeout=10)
     except urllib.error.HTTPError as error:
         response = error
     with response:

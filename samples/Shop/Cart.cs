@@ -6,7 +6,7 @@ public sealed class Cart : Entity<Dictionary<string, int>>
     public Dictionary<string, int> Add(string sku, int count)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(count);
-        State[sku] = State.GetValueOrDefault(sku) + count;
+        State[sku] = checked(State.GetValueOrDefault(sku) + count);
         return State;
     }
 

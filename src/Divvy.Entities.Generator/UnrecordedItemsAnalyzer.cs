@@ -10,19 +10,21 @@ namespace Divvy.Entities.Generator;
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 public sealed class UnrecordedItemsAnalyzer : DiagnosticAnalyzer
 {
+    private const string Id = "DIVVY016";
+
     private static readonly DiagnosticDescriptor unrecorded = EntityRules.Rule(
-        "DIVVY016", "The type of a collection is not recorded",
+        Id, "The type of a collection is not recorded",
         "This collection has the type parameter {0} of a method, so a change of its type could misread its items:"
             + " call {1} with the type itself",
         DiagnosticSeverity.Warning);
 
     private static readonly DiagnosticDescriptor unnamed = EntityRules.Rule(
-        "DIVVY016", "The name of a collection is not recorded",
+        Id, "The name of a collection is not recorded",
         "The name of this collection comes from {0}, so renaming it would leave its items behind: pass a constant",
         DiagnosticSeverity.Warning);
 
     private static readonly DiagnosticDescriptor unmoved = EntityRules.Rule(
-        "DIVVY016", "The former items of a collection cannot be moved",
+        Id, "The former items of a collection cannot be moved",
         "This collection must empty its former member, which it cannot do with a copy, an array or an immutable"
             + " collection: pass a List or a Dictionary of the state itself",
         DiagnosticSeverity.Warning);

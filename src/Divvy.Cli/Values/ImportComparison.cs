@@ -26,6 +26,10 @@ internal sealed class ImportComparison(IEnumerable<string> knownClasses)
     /// <summary>How many states the file has of entities of which nothing is stored.</summary>
     private int revivedStates;
 
+    /// <summary>Whether more than the timers of jobs is in both. Otherwise the file is separate data, and its entities
+    /// have never been here.</summary>
+    private bool sharesContent;
+
     /// <summary>Whether the file has an entity of which something is stored.</summary>
     public bool Overlaps => entities.Values.Any(entity => entity.IsInFile && IsEntity(entity));
 
@@ -34,7 +38,7 @@ internal sealed class ImportComparison(IEnumerable<string> knownClasses)
 
     /// <summary>How many entities have a history that the file lacks: they have changed since, or have ended something
     /// that the file brings back.</summary>
-    public int CountTakenBack() => revivedStates
+    public int CountTakenBack() => (sharesContent ? revivedStates : 0)
         + entities.Values.Count(one => one.IsInFile && (one.Facts > 0 || one.GetsValuesBack) && IsEntity(one));
 
     /// <summary>How many stored entities and records of requests the file lacks.</summary>
@@ -65,6 +69,7 @@ internal sealed class ImportComparison(IEnumerable<string> knownClasses)
         }
 
         entity.IsInFile = true;
+        sharesContent |= IsEntity(entity) && !IsOfTheCluster(value);
         var id = Digest(value.Key, value.Name);
         if (!unmatched.Remove(id, out var content))
         {

@@ -116,7 +116,8 @@ public sealed partial class ShardHost
     {
         if (!TryEnd(out var loop))
             return;
-        if (HasNoSuccessor)
+        // A turn would wait for a shard that is closed, and time out half done. An interrupted one is finished later.
+        if (HasNoSuccessor && options.Store?.HasEntities != true)
             await RetireAsync(cancellationToken).ConfigureAwait(false);
         var leaving = shell.Read(machine => machine.Session);
         loop?.Leave();

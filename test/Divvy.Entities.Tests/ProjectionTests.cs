@@ -43,8 +43,7 @@ public sealed class ProjectionTests
             table.Rows.ShouldBeEmpty();
         }
 
-        // A change can arrive again after a later one.
-        table.Received.Select(change => change.Version).Distinct().ShouldBeInOrder();
+        table.Received.Select(change => change.Version).ShouldBeInOrder();
     }
 
     [Fact]

@@ -60,7 +60,8 @@ public sealed class StreamWatcherTests
 
         var second = await watcher.LookAsync(late, keys, _ => Task.FromResult<IReadOnlyList<StreamLease>>([]), default);
 
-        second.AtMs.ShouldBe(first.AtMs);
+        var lease = new StreamLease("s0") { Checkpoint = Checkpoint.Latest };
+        second.WithTime(lease).LatestMs.ShouldBe(first.AtMs);
     }
 
     private static Task<StreamLook> LookAsync(Source source, LeaseKeys keys, params StreamLease[] leases) =>

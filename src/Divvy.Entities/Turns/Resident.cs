@@ -32,7 +32,8 @@ internal sealed class Resident
         Unchanged = stored is null ? initial.Bytes : Loaded;
         if (stored is null && Loaded != NewStates.Incomplete && (initial.Varies || !AreEqual(Loaded, initial.Bytes)))
         {
-            (initial.Varies, Unchanged) = (true, null);
+            initial.Varies = true;
+            Unchanged = null;
             Loaded = StateDraft.Adopt(turn, holder, Loaded!);
             IsDraft = true;
         }

@@ -23,28 +23,30 @@ internal sealed class ShardConsumer
     private const int StoreFailuresPerReport = 5;
 
     private static readonly TimeSpan releasePollInterval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan leastIdle = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan mostIdle = TimeSpan.FromDays(1);
 
     private readonly LeaseTerm term;
     private readonly ILeaseStore leases;
-    private readonly Func<IRecordProcessor> processors;
     private readonly StreamConsumerOptions options;
     private readonly TimeProvider time;
     private readonly ILogger logger;
     private readonly ShardMachine machine;
     private readonly ShardReader reader;
     private readonly TermCheckpointer checkpointer;
+    private readonly ProcessorSlot slot;
     private readonly ShardReports reports;
     private readonly CallWatch watch;
     private readonly CancellationTokenSource stop = new();
     private readonly CancellationTokenSource leave = new();
     private readonly TaskCompletionSource given = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private IRecordProcessor? processor;
     private FetchedBatch? fetched;
     private Exception? lastFailure;
     private StreamRecord? underWay;
     private long? lastCheckpointAt;
     private long records;
+    private int failedReplacements;
 
     public ShardConsumer(
         LeaseTerm term,
@@ -57,12 +59,13 @@ internal sealed class ShardConsumer
         TimeProvider time,
         ILogger logger)
     {
-        (this.term, this.leases, this.processors) = (term, leases, processors);
+        (this.term, this.leases) = (term, leases);
         (this.options, this.time, this.logger) = (options, time, logger);
         machine = new(options.Poison);
         reports = new(term, options, logger);
         reader = new(term, kinesis, fanOut, gate, options, reports, time, logger);
         checkpointer = new(term, leases);
+        slot = new(term, processors, checkpointer, options.WorkerId, logger);
         watch = new(options.ProcessorLimit, options.CancellationGrace, time, ReportCall);
     }
 
@@ -138,7 +141,7 @@ internal sealed class ShardConsumer
             leave.CancelSafely();
             await reading.ConfigureAwait(false);
             reader.Close();
-            await DisposeProcessorAsync().ConfigureAwait(false);
+            await slot.ReleaseAsync().ConfigureAwait(false);
             ConsumerMetrics.LeasesChanged(term.Stream, options.WorkerId, -1);
             over(this);
         }
@@ -173,6 +176,7 @@ internal sealed class ShardConsumer
     {
         ShardStep.Initialize => InitializeAsync(),
         ShardStep.Receive => ReceiveAsync(),
+        ShardStep.Process or ShardStep.EndShard when slot.Processor is null => ReplaceProcessorAsync(),
         ShardStep.Process when term.Guard is { IsConcerned: true } guard => ProcessGuardedAsync(guard),
         ShardStep.Process => ProcessAsync(permit: null),
         ShardStep.Pause => PauseAsync(),
@@ -192,34 +196,60 @@ internal sealed class ShardConsumer
             logger.Initializing(term.Shard, term.Stream, lease.Checkpoint);
         else
             logger.InitializingChild(term.Shard, string.Join(", ", lease.Parents), term.Stream, lease.Checkpoint);
-        var start = new ShardStart
-        {
-            Stream = term.Stream,
-            Shard = term.Shard,
-            Worker = options.WorkerId,
-            Parents = lease.Parents,
-            Checkpoint = lease.Checkpoint,
-            Pending = lease.PendingCheckpoint,
-            PendingState = lease.PendingState.AsMemory(),
-            Fence = term.Fence,
-            LeaseEnded = stop.Token,
-        };
-        var succeeded = await CallAsync(
-            nameof(IRecordProcessor.InitializeAsync),
-            token => (processor = processors()).InitializeAsync(start, token)).ConfigureAwait(false);
+        var succeeded = await CallAsync(nameof(IRecordProcessor.InitializeAsync), slot.InitializeAsync)
+            .ConfigureAwait(false);
         if (!IsLost)
             (leases as IInitializationObserver)?.Observe(succeeded);
         if (succeeded)
             machine.Initialized();
         else
-            await DisposeProcessorAsync().ConfigureAwait(false);
+            await slot.ReleaseAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>Ends a processor whose batch has failed, as if it had lost its lease. One that may buffer records
+    /// stays.</summary>
+    private async Task RetireProcessorAsync()
+    {
+        if (IsLost || !slot.IsSpoiledByFailure)
+            return;
+        await AutoCheckpointAsync(onlyIfDue: false).ConfigureAwait(false);
+        if (slot.HasUncheckpointedRecords)
+            return;
+        slot.End();
+        await CallLeaseLostAsync().ConfigureAwait(false);
+        await slot.ReleaseAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>Its failure is no fault of a record, so it uses up no attempt.</summary>
+    private async Task ReplaceProcessorAsync()
+    {
+        const string Name = nameof(IRecordProcessor.InitializeAsync);
+        try
+        {
+            await watch.RunAsync(Name, slot.InitializeAsync, stop.Token).ConfigureAwait(false);
+            failedReplacements = 0;
+        }
+        catch (Exception failure)
+        {
+            await slot.ReleaseAsync().ConfigureAwait(false);
+            if (!IsLost)
+                reports.Report(ReportKind.ProcessorFailed, $"{Name} failed; retrying", failure: failure);
+            var policy = options.Poison;
+            await WaitAsync(ExponentialBackoff.Delay(++failedReplacements, policy.FirstBackoff, policy.MaxBackoff))
+                .ConfigureAwait(false);
+        }
     }
 
     private async Task ReceiveAsync()
     {
+        // A shard that has become idle gets no further batch, after which its checkpoint would be written.
+        using var due = options.AutoCheckpoint is { } interval && !machine.IsCoveredBy(checkpointer.Written)
+            ? new SafeTimeout(TimeSpan.FromTicks(Math.Clamp(interval.Ticks, leastIdle.Ticks, mostIdle.Ticks)), time)
+            : null;
+        using var onLeave = due is null ? default : leave.Token.UnsafeRegister(_ => due.CancelSafely(), null);
         try
         {
-            if (!await reader.Batches.WaitToReadAsync(leave.Token).ConfigureAwait(false)
+            if (!await reader.Batches.WaitToReadAsync(due?.Token ?? leave.Token).ConfigureAwait(false)
                 || !reader.Batches.TryRead(out fetched))
             {
                 await WaitAsync(Timeout.InfiniteTimeSpan).ConfigureAwait(false);
@@ -229,6 +259,8 @@ internal sealed class ShardConsumer
         }
         catch (OperationCanceledException)
         {
+            if (!leave.IsCancellationRequested)
+                await AutoCheckpointAsync(onlyIfDue: false).ConfigureAwait(false);
             return;
         }
         catch (LeaseLostException)
@@ -283,10 +315,12 @@ internal sealed class ShardConsumer
         var trace = ConsumerTraces.Process(term, pending.Count, batch.Attempt);
         using var traced = trace.StopOnExit();
         var began = time.GetTimestamp();
+        var hasFailed = false;
         try
         {
             await DeliverAsync(batch, permit).ConfigureAwait(false);
             machine.Processed();
+            slot.LastTaken = pending[^1];
             Interlocked.Add(ref records, pending.Count);
             ConsumerMetrics.Processed(
                 term.Stream,
@@ -300,10 +334,13 @@ internal sealed class ShardConsumer
             trace?.SetStatus(ActivityStatusCode.Error, failure.SafeMessage());
             ConsumerMetrics.ProcessFailed(term.Stream, time.GetElapsedTime(began));
             Failed(failure, pending.Count);
+            hasFailed = true;
         }
         underWay = null;
         checkpointer.Limits.Complete(machine.Completed);
         await AutoCheckpointAsync(onlyIfDue: true).ConfigureAwait(false);
+        if (hasFailed)
+            await RetireProcessorAsync().ConfigureAwait(false);
         if (machine.IsIdle)
             ReleaseBatch();
     }
@@ -322,7 +359,7 @@ internal sealed class ShardConsumer
         Task StartAsync(CancellationToken token) => permit?.RunAsync(RunAsync) ?? RunAsync();
 
         async Task RunAsync() => wantsCheckpoint = await new BatchCall(checkpointer)
-            .RunAsync(() => processor!.ProcessAsync(batch, stop.Token)).ConfigureAwait(false);
+            .RunAsync(() => slot.Processor!.ProcessAsync(batch, stop.Token)).ConfigureAwait(false);
     }
 
     private bool IsLost => checkpointer.IsLost || stop.IsCancellationRequested;
@@ -400,7 +437,7 @@ internal sealed class ShardConsumer
     private async Task EndShardAsync()
     {
         var told = await CallAsync(
-            nameof(IRecordProcessor.ShardEndedAsync), token => processor!.ShardEndedAsync(checkpointer, token))
+            nameof(IRecordProcessor.ShardEndedAsync), token => slot.Processor!.ShardEndedAsync(checkpointer, token))
             .ConfigureAwait(false);
         if (!told)
             return;
@@ -434,7 +471,7 @@ internal sealed class ShardConsumer
         {
             await watch.RunAsync(
                 nameof(IRecordProcessor.ShutdownRequestedAsync),
-                token => processor!.ShutdownRequestedAsync(checkpointer, token),
+                token => slot.Processor?.ShutdownRequestedAsync(checkpointer, token) ?? Task.CompletedTask,
                 stop.Token).ConfigureAwait(false);
         }
         catch (Exception failure)
@@ -457,19 +494,24 @@ internal sealed class ShardConsumer
     {
         given.TrySetResult();
         logger.LeaseLost(term.Shard, term.Stream, checkpointer.Written);
+        await CallLeaseLostAsync().ConfigureAwait(false);
+        machine.Close();
+    }
+
+    private async Task CallLeaseLostAsync()
+    {
+        const string Name = nameof(IRecordProcessor.LeaseLostAsync);
+        if (slot.Processor is not { } processor)
+            return;
         using var late = new SafeTimeout(options.CancellationGrace, time, logger);
         try
         {
-            await watch.RunAsync(
-                nameof(IRecordProcessor.LeaseLostAsync), token => processor!.LeaseLostAsync(token), late.Token)
-                .ConfigureAwait(false);
+            await watch.RunAsync(Name, processor.LeaseLostAsync, late.Token).ConfigureAwait(false);
         }
         catch (Exception failure)
         {
-            reports.Report(
-                ReportKind.ProcessorFailed, $"{nameof(IRecordProcessor.LeaseLostAsync)} failed", failure: failure);
+            reports.Report(ReportKind.ProcessorFailed, $"{Name} failed", failure: failure);
         }
-        machine.Close();
     }
 
     private async Task PauseAsync()
@@ -533,22 +575,6 @@ internal sealed class ShardConsumer
         reader.Release(fetched!);
         if (!fetched!.EndsShard)
             fetched = null;
-    }
-
-    private async Task DisposeProcessorAsync()
-    {
-        try
-        {
-            if (processor is IAsyncDisposable asynchronous)
-                await asynchronous.DisposeAsync().ConfigureAwait(false);
-            else
-                (processor as IDisposable)?.Dispose();
-        }
-        catch (Exception failure)
-        {
-            logger.DisposeFailed(failure, term.Shard, term.Stream);
-        }
-        processor = null;
     }
 
     private void ReportCall(ReportKind kind, string call, TimeSpan since) => reports.Report(

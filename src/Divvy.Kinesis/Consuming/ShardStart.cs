@@ -30,6 +30,6 @@ public sealed class ShardStart
     /// have them reject lower values.</summary>
     public long Fence { get; init; }
 
-    /// <summary>Cancelled when the lease ends for any reason.</summary>
+    /// <summary>Cancelled when the lease ends for any reason, or another processor takes this one's place.</summary>
     public CancellationToken LeaseEnded { get; init; }
 }

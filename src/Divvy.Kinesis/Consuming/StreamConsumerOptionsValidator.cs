@@ -13,6 +13,9 @@ public sealed class StreamConsumerOptionsValidator : IValidateOptions<StreamCons
     /// <summary>The service's limit of records a read.</summary>
     private const int MostRecords = 10_000;
 
+    /// <summary>The limit of a timer.</summary>
+    private const int MostDays = 49;
+
     private const int LongestName = 128;
     private const int ShortestTableName = 3;
 
@@ -120,6 +123,8 @@ public sealed class StreamConsumerOptionsValidator : IValidateOptions<StreamCons
         errors.Positive(options.ProcessorLimit);
         errors.Positive(options.CancellationGrace);
         errors.Positive(options.StopTimeout);
+        errors.Check(options.ProcessorLimit, options.ProcessorLimit.TotalDays <= MostDays, $"at most {MostDays} days");
+        errors.Check(options.StopTimeout, options.StopTimeout.TotalDays <= MostDays, $"at most {MostDays} days");
     }
 
     private const string NameRule = "1 to 128 letters, digits, '-', '_' or '.'";

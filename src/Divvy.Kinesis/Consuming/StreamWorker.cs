@@ -92,7 +92,7 @@ public sealed class StreamWorker : ILeaseHolder, IAsyncDisposable
         }
         finally
         {
-            await EndConsumersAsync().ConfigureAwait(false);
+            await EndConsumersAsync(cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -100,7 +100,7 @@ public sealed class StreamWorker : ILeaseHolder, IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await leases.DisposeAsync().ConfigureAwait(false);
-        await EndConsumersAsync().ConfigureAwait(false);
+        await EndConsumersAsync(CancellationToken.None).ConfigureAwait(false);
         fanOut?.Dispose();
     }
 
@@ -151,7 +151,7 @@ public sealed class StreamWorker : ILeaseHolder, IAsyncDisposable
             Record: null,
             failure));
 
-    private async Task EndConsumersAsync()
+    private async Task EndConsumersAsync(CancellationToken cancellationToken)
     {
         ShardConsumer[] left;
         lock (guard)
@@ -161,9 +161,9 @@ public sealed class StreamWorker : ILeaseHolder, IAsyncDisposable
         try
         {
             await Task.WhenAll(left.Select(consumer => consumer.Completion))
-                .WaitAsync(options.StopTimeout, time).ConfigureAwait(false);
+                .WaitAsync(options.StopTimeout, time, cancellationToken).ConfigureAwait(false);
         }
-        catch (TimeoutException)
+        catch (Exception late) when (late is TimeoutException or OperationCanceledException)
         {
             var running = left.Where(consumer => !consumer.Completion.IsCompleted);
             logger.StoppedWithCalls(

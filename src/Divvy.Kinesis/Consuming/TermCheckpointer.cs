@@ -15,6 +15,10 @@ internal sealed class TermCheckpointer(LeaseTerm term, ILeaseStore leases) : ICh
     private readonly Lock gate = new();
     private Checkpoint written = term.Lease.Checkpoint;
     private Checkpoint? beginning;
+    private (Checkpoint? Pending, ReadOnlyMemory<byte> State) announced =
+        (term.Lease.PendingCheckpoint, term.Lease.PendingState.AsMemory());
+
+    private bool isAnnouncementNew;
     private bool storeFailed;
     private volatile bool wasRejected;
 
@@ -30,6 +34,26 @@ internal sealed class TermCheckpointer(LeaseTerm term, ILeaseStore leases) : ICh
         {
             lock (gate)
                 return written;
+        }
+    }
+
+    /// <summary>Whether work was announced since <see cref="TakeAnnouncement"/>, and is not checkpointed.</summary>
+    public bool HasAnnounced
+    {
+        get
+        {
+            lock (gate)
+                return isAnnouncementNew && announced.Pending is not null;
+        }
+    }
+
+    /// <summary>The announcement that a new processor gets.</summary>
+    public (Checkpoint? Pending, ReadOnlyMemory<byte> State) TakeAnnouncement()
+    {
+        lock (gate)
+        {
+            isAnnouncementNew = false;
+            return announced;
         }
     }
 
@@ -88,6 +112,11 @@ internal sealed class TermCheckpointer(LeaseTerm term, ILeaseStore leases) : ICh
         {
             await TryAsync(() => leases.AnnounceCheckpointAsync(term, checkpoint, state, cancellationToken))
                 .ConfigureAwait(false);
+            lock (gate)
+            {
+                announced = (checkpoint, state.ToArray());
+                isAnnouncementNew = true;
+            }
         }
         finally
         {
@@ -105,7 +134,11 @@ internal sealed class TermCheckpointer(LeaseTerm term, ILeaseStore leases) : ICh
             using var trace = ConsumerTraces.Checkpoint(term, checkpoint).StopOnExit();
             await TryAsync(() => leases.CheckpointAsync(term, checkpoint, cancellationToken)).ConfigureAwait(false);
             lock (gate)
+            {
                 written = checkpoint;
+                if (announced.Pending is { } pending && !checkpoint.IsBefore(pending))
+                    announced = default;
+            }
         }
         finally
         {

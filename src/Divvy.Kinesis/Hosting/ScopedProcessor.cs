@@ -1,10 +1,11 @@
+using Divvy.Kinesis.Consuming;
 using Divvy.Streams.Consuming;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Divvy.Kinesis.Hosting;
 
 /// <summary>A processor from a dependency injection scope of its own, which ends with it.</summary>
-internal sealed class ScopedProcessor<TProcessor> : IRecordProcessor, IAsyncDisposable
+internal sealed class ScopedProcessor<TProcessor> : IRecordProcessor, IHasScope, IAsyncDisposable
     where TProcessor : class, IRecordProcessor
 {
     private readonly AsyncServiceScope scope;

@@ -59,9 +59,14 @@ internal sealed record StreamLook(
     /// <param name="initial">Where the application was told to begin.</param>
     public StreamLease Complete(StreamLease missing, Checkpoint initial)
     {
-        var lease = initial == Checkpoint.Latest && Lost.FirstOrDefault(one => one.Key == missing.Key) is { } lost
-            ? missing with { Checkpoint = lost.Checkpoint, LatestMs = lost.LatestMs }
-            : missing;
+        var lease = Lost.FirstOrDefault(one => one.Key == missing.Key) switch
+        {
+            { } lost when initial == Checkpoint.Latest =>
+                missing with { Checkpoint = lost.Checkpoint, LatestMs = lost.LatestMs },
+            // The configured time can have changed since.
+            { } lost when missing.Checkpoint == Checkpoint.AtTimestamp => missing with { LatestMs = lost.LatestMs },
+            _ => missing,
+        };
         return WithTime(lease) with { StreamEpoch = Epoch };
     }
 }

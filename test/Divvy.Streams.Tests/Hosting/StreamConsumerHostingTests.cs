@@ -34,6 +34,23 @@ public sealed class StreamConsumerHostingTests
     }
 
     [Fact]
+    public async Task Host_BatchFails_RetriesItInANewScope()
+    {
+        using var kinesis = new FakeKinesisClient(TimeProvider.System);
+        kinesis.Create("orders", 1);
+        kinesis.Put("orders", Shard, "flaky");
+        var leases = new FakeLeaseStore();
+        var log = new EventLog();
+        using var host = Build(kinesis, leases, log);
+        await host.StartAsync();
+
+        leases.Grant("orders", Shard);
+        await log.WaitForAsync("flaky");
+
+        log.Events.ShouldBe(["scope begins", "scope ends", "scope begins", "flaky"]);
+    }
+
+    [Fact]
     public async Task Host_OptionsWrong_DoesNotStartAndSaysEverything()
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
@@ -167,6 +184,8 @@ public sealed class StreamConsumerHostingTests
 
         public Task ProcessAsync(ProcessorBatch batch, CancellationToken cancellationToken)
         {
+            if (batch.Attempt == 1 && RecordingProcessor.TextOf(batch.Records[0]) == "flaky")
+                throw new TimeoutException();
             foreach (var record in batch.Records)
                 log.Add(RecordingProcessor.TextOf(record));
             return Task.CompletedTask;

@@ -1,0 +1,64 @@
+using Divvy.Streams.Consuming;
+using Divvy.Streams.Tests.Consuming.Fakes;
+using Divvy.TestKit;
+
+namespace Divvy.Streams.Tests.Consuming;
+
+/// <summary>When a processor ends, and what the next one learns.</summary>
+public sealed class ProcessorLifeTests
+{
+    private static readonly string Shard = ConsumerWorld.Shard;
+
+    [Fact]
+    public async Task Batch_ThatFailsAfterAnAnnouncement_IsRetriedByAProcessorThatKnowsIt()
+    {
+        await using var world = new ConsumerWorld();
+        List<ShardStart> starts = [];
+        world.Script.Initialize = (start, _) => Task.Run(() => starts.Add(start), CancellationToken.None);
+        world.Script.Process = async (batch, token) =>
+        {
+            if (!starts[^1].PendingState.IsEmpty)
+                return;
+            await batch.Checkpointer.AnnounceAsync(batch.Records[0], new byte[] { 7 }, token);
+            throw new TimeoutException();
+        };
+        await world.StartAsync("a");
+        world.Grant();
+
+        await world.PassBackoffsAsync(1);
+
+        await world.Log.WaitForAsync($"{Shard} a");
+        world.Processed(Shard).ShouldBe(["initialize", "lost", "disposed", "initialize", "a"]);
+        starts.Select(start => start.LeaseEnded.IsCancellationRequested).ShouldBe([true, false]);
+    }
+
+    [Fact]
+    public async Task LeaseEnded_AfterAStop_IsCancelled()
+    {
+        await using var world = new ConsumerWorld();
+        var ended = CancellationToken.None;
+        world.Script.Initialize = (start, _) => Task.FromResult(ended = start.LeaseEnded);
+        await world.StartAsync("a");
+        world.Grant();
+        await world.Log.WaitForAsync($"{Shard} a");
+
+        await world.Worker.StopAsync(default);
+
+        ended.IsCancellationRequested.ShouldBeTrue();
+    }
+
+    [Fact]
+    public async Task AutoCheckpoint_OfAShardThatBecomesIdle_CoversItsLastBatch()
+    {
+        await using var world = new ConsumerWorld();
+        world.Options.AutoCheckpoint = TimeSpan.FromSeconds(30);
+        await world.StartAsync("a");
+        world.Grant();
+        await world.Leases.Writes.WaitForAsync($"checkpoint {Shard}");
+        var last = world.Put("b");
+
+        var covered = Eventually.Until(() => world.Leases.Lease(Shard).Checkpoint.SequenceNumber == last.SequenceNumber, "the checkpoint");
+
+        await world.AdvanceUntilAsync(covered, TimeSpan.FromSeconds(1));
+    }
+}

@@ -14,6 +14,7 @@ using Divvy.Gateway.Instances;
 using Divvy.Gateway.Problems;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Timeouts;
+using Microsoft.AspNetCore.ResponseCaching;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Yarp.ReverseProxy.Forwarder;
@@ -151,6 +152,8 @@ public sealed class ShardGateway : IDisposable
     {
         // Once for all paths: a response's identity must not include a header that the owner never sees.
         HopHeaders.RemoveNamed(context.Request.Headers, context.Request.Headers.Connection);
+        // UseResponseCaching ignores the query unless an endpoint names its keys, which only the owner's can.
+        context.Features.Get<IResponseCachingFeature>()?.VaryByQueryKeys = ["*"];
         var hash = KeyHash.Of(key);
         Heat.Count(key, hash);
         // Where nobody has the shard yet, the routing handler waits for an owner.

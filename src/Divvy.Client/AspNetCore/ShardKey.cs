@@ -23,6 +23,9 @@ public sealed class ShardKey : IShardRule
     /// <summary>The route parameter it is read from; null: another source.</summary>
     internal string? Parameter { get; private init; }
 
+    /// <summary>The name of its route parameter, header or query parameter; null: a function reads it.</summary>
+    internal string? Name { get; private init; }
+
     /// <summary>The key is the text of the path, whatever the handler makes of it.</summary>
     internal bool IsText { get; private init; }
 
@@ -41,14 +44,14 @@ public sealed class ShardKey : IShardRule
     public static ShardKey Header(string name)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
-        return new ShardKey($"the header '{name}'", context => context.Request.Headers[name]);
+        return new ShardKey($"the header '{name}'", context => context.Request.Headers[name]) { Name = name };
     }
 
     /// <summary>Uses a query string parameter: <c>tenant</c> in <c>?tenant=7</c>.</summary>
     public static ShardKey Query(string name)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
-        return new ShardKey($"the query parameter '{name}'", context => context.Request.Query[name]);
+        return new ShardKey($"the query parameter '{name}'", context => context.Request.Query[name]) { Name = name };
     }
 
     /// <summary>Uses a function, which returns null if the request has no key. It must return the same key on every
@@ -75,6 +78,7 @@ public sealed class ShardKey : IShardRule
         ArgumentException.ThrowIfNullOrWhiteSpace(parameter);
         return new ShardKey($"the route value '{parameter}'", context => ReadText(context, parameter))
         {
+            Name = parameter,
             Parameter = parameter,
             IsText = isText,
         };

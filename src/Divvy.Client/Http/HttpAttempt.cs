@@ -15,6 +15,15 @@ internal static class HttpAttempt
         method == HttpMethod.Get || method == HttpMethod.Head || method == HttpMethod.Put
         || method == HttpMethod.Delete || method == HttpMethod.Options || method == HttpMethod.Trace;
 
+    /// <summary>If a connection ends before the response, <see cref="SocketsHttpHandler"/> silently sends a request
+    /// without content again, whatever its method. A failure to connect would then look like one of the first attempt.
+    /// </summary>
+    public static void PreventSilentRetry(HttpRequestMessage request)
+    {
+        if (!IsIdempotent(request) && request.Method != HttpMethod.Connect)
+            request.Content ??= new ByteArrayContent([]);
+    }
+
     /// <summary>421 says that the request was not for this instance (RFC 9110, 15.5.20), unless an endpoint has run
     /// and returned it. A 503 counts only if a shard host says whether anything was executed.</summary>
     public static AttemptOutcome OutcomeOf(HttpResponseMessage response) => response.StatusCode switch
@@ -29,8 +38,12 @@ internal static class HttpAttempt
     public static bool MayBeRejection(HttpStatusCode status) =>
         status is HttpStatusCode.MisdirectedRequest or HttpStatusCode.ServiceUnavailable;
 
-    public static AttemptOutcome OutcomeOf(HttpRequestException failure) =>
-        WasNotSent(failure) ? AttemptOutcome.NotSent : AttemptOutcome.Broken;
+    /// <summary><see cref="SocketsHttpHandler"/> also retries a request that expects the status 100, so a failure to
+    /// connect does not show that such a request was not sent.</summary>
+    public static AttemptOutcome OutcomeOf(HttpRequestMessage request, HttpRequestException failure) =>
+        WasNotSent(failure) && (request.Headers.ExpectContinue != true || IsIdempotent(request))
+            ? AttemptOutcome.NotSent
+            : AttemptOutcome.Broken;
 
     /// <summary>Whether the request never left: there was no connection.</summary>
     public static bool WasNotSent(HttpRequestException failure) =>

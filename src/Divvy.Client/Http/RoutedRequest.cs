@@ -22,6 +22,9 @@ internal sealed class RoutedRequest : RetryState
     /// <summary>Its caller has not chosen a version of HTTP, and it needs none.</summary>
     private readonly bool takesAnyVersion;
 
+    /// <summary>How the last attempt was sent; null: there was none.</summary>
+    private (HttpMethod Method, Uri Uri)? sent;
+
     private RoutedRequest(ShardRouter router, HttpRequestMessage request, string? key, ShardId? shard, bool saysKey)
     {
         (this.router, Request, this.key, this.shard, this.saysKey) = (router, request, key, shard, saysKey);
@@ -37,8 +40,14 @@ internal sealed class RoutedRequest : RetryState
     /// <summary>Its body is there for another attempt.</summary>
     public bool IsResendable { get; set; } = true;
 
+    /// <summary>The owner has run the request, and an inner handler has followed its redirect. The outcome is then that
+    /// of another request.</summary>
+    private bool WasRedirected => sent is var (method, target) && !ReferenceEquals(target, Request.RequestUri)
+        && (method != Request.Method
+            || target.GetLeftPart(UriPartial.Path) != Request.RequestUri?.GetLeftPart(UriPartial.Path));
+
     public bool MayRetry(AttemptOutcome outcome) =>
-        outcome != AttemptOutcome.Completed
+        outcome != AttemptOutcome.Completed && !WasRedirected
         && RetryPolicy.MayRetry(outcome, HttpAttempt.IsIdempotent(Request), IsResendable);
 
     /// <summary>Null: the request names neither key nor shard.</summary>
@@ -65,6 +74,7 @@ internal sealed class RoutedRequest : RetryState
         Attempts++;
         LastReason = "its owner did not respond";
         Request.RequestUri = uri.At(entry.Address!);
+        sent = (Request.Method, Request.RequestUri);
         if (takesAnyVersion && entry.Owner is { Session.IsNone: false } owner && owner.Session == instance.Http2Session)
             (Request.Version, Request.VersionPolicy) = (HttpVersion.Version20, HttpVersionPolicy.RequestVersionExact);
         var headers = Request.Headers;

@@ -78,6 +78,7 @@ public sealed class ShardRoutingHandler : DelegatingHandler
             routed.Request.Multiplex();
         if (routed.Request.Content is { } content)
             routed.IsResendable = await TryBufferAsync(content, cancellationToken).ConfigureAwait(false);
+        HttpAttempt.PreventSilentRetry(routed.Request);
         var deadlineMs = (long)deadline.TotalMilliseconds;
         var dueMs = time.NowMs() + deadlineMs;
         using var late = new SafeTimeout(deadline, time);
@@ -157,9 +158,9 @@ public sealed class ShardRoutingHandler : DelegatingHandler
                 instance.Http2Session = owner.Session;
             return response;
         }
-        catch (HttpRequestException failure) when (!isLast && routed.MayRetry(HttpAttempt.OutcomeOf(failure)))
+        catch (HttpRequestException failure) when (!isLast && routed.MayRetry(HttpAttempt.OutcomeOf(request, failure)))
         {
-            routed.Failed(HttpAttempt.OutcomeOf(failure), failure.SafeMessage());
+            routed.Failed(HttpAttempt.OutcomeOf(request, failure), failure.SafeMessage());
             routed.LastFailure = failure;
             return null;
         }

@@ -62,6 +62,11 @@ internal sealed class RequestArrival
     public static RequestArrival Of(HttpContext context) =>
         context.Features.Get<RequestArrival>() ?? new RequestArrival(context);
 
+    /// <summary>Whether a request is an operation of a batch, as in OData, and has a header of that batch.</summary>
+    public static bool IsInherited(HttpContext context, string header) =>
+        context.Features.Get<RequestArrival>() is { } outer && outer.response.HttpContext != context
+        && outer.HeaderOf(header) == context.Request.Headers[header];
+
     public StringValues HeaderOf(string name)
     {
         foreach (var header in Headers)

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Net.Sockets;
+using Divvy.Client.AspNetCore.Forwarding;
 using Divvy.Client.AspNetCore.Streaming;
 using Divvy.Client.Routing;
 using Divvy.Core.Routing;
@@ -63,7 +64,7 @@ internal sealed class OwnerConnection(Socket socket, Action<OwnerConnection>? de
                     if (route is { } used)
                         relayed?.Follow(used);
                     if (!await CopyBodyAsync(context).ConfigureAwait(false))
-                        context.Abort();
+                        BrokenResponse.Abort(context);
                     else if (head.IsKeptAlive && begin == end && !IsEndedByClose(context))
                         outcome = DirectOutcome.Answered;
                 }
@@ -71,7 +72,7 @@ internal sealed class OwnerConnection(Socket socket, Action<OwnerConnection>? de
             catch (Exception failure) when (failure is SocketException or ObjectDisposedException)
             {
                 if (outcome != DirectOutcome.NotAnswered)
-                    context.Abort();
+                    BrokenResponse.Abort(context);
             }
         }
         // The registration has ended, so nothing can close the connection after this check.

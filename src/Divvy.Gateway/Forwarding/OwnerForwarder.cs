@@ -1,3 +1,4 @@
+using Divvy.Client.AspNetCore.Forwarding;
 using Divvy.Client.AspNetCore.Streaming;
 using Divvy.Core.Routing;
 using Divvy.Gateway.Direct;
@@ -41,9 +42,15 @@ internal sealed class OwnerForwarder(
         var wait = new OwnerWait(place);
         try
         {
+            var canHaveBody = context.Features.Get<IHttpRequestBodyDetectionFeature>() is not { CanHaveBody: false };
+            if (canHaveBody)
+                ConsumedForm.RestoreBody(context.Request);
             if (route is not null && await direct.TryAnswerAsync(context, key, route, wait).ConfigureAwait(false))
+            {
+                BrokenResponse.ThrowIfCached(context);
                 return true;
-            if (context.Features.Get<IHttpRequestBodyDetectionFeature>() is not { CanHaveBody: false })
+            }
+            if (canHaveBody)
                 RequestBodyHandler.LiftLimits(context);
             var request = new OwnerRequest(key, writer) { Wait = wait };
             return await ForwardAsync(context, owners, request).ConfigureAwait(false);
@@ -77,6 +84,8 @@ internal sealed class OwnerForwarder(
             .ConfigureAwait(false);
         if (error == ForwarderError.None)
             return true;
+        BrokenResponse.Note(context);
+        BrokenResponse.ThrowIfCached(context);
         if (context.Response.HasStarted || context.RequestAborted.IsCancellationRequested)
             return false;
         var failure = context.Features.Get<IForwarderErrorFeature>()?.Exception;

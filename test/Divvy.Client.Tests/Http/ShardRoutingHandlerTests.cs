@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using Divvy.Client.Http;
 using Divvy.Client.Tests.Routing;
 using Divvy.Client.Tests.Servers;
@@ -218,6 +219,60 @@ public sealed class ShardRoutingHandlerTests : IAsyncLifetime
         var failure = await Should.ThrowAsync<HttpRequestException>(sending.WaitAsync(Eventually.Patience));
         failure.Message.ShouldContain("shard s1");
         failure.Message.ShouldContain("no owner");
+    }
+
+    [Fact]
+    public async Task Send_PostWithoutContent_WhoseConnectionEnds_RunsOnce()
+    {
+        using var owner = new TcpListener(IPAddress.Loopback, 0);
+        owner.Start();
+        await fixture.StartAsync($"http://{owner.LocalEndpoint}");
+        using var client = new HttpClient(new ShardRoutingHandler(fixture.Router, Quick) { InnerHandler = new SocketsHttpHandler() });
+        var runs = 0;
+        _ = Task.Run(async () =>
+        {
+            while (true)
+            {
+                using var connection = await owner.AcceptSocketAsync();
+                await connection.ReceiveAsync(new byte[4096]);
+                Interlocked.Increment(ref runs);
+                connection.Shutdown(SocketShutdown.Both);
+            }
+        });
+
+        await Should.ThrowAsync<HttpRequestException>(client.SendAsync(Request("POST")));
+
+        runs.ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task Send_PostThatExpectsContinue_IsNotRepeatedAfterAFailureToConnect()
+    {
+        await fixture.StartAsync("http://a:81");
+        var network = new StubHandler((_, _) => throw new HttpRequestException(HttpRequestError.ConnectionError));
+        using var client = Client(network);
+        using var request = Request("POST", "10");
+        request.Headers.ExpectContinue = true;
+
+        await Should.ThrowAsync<HttpRequestException>(client.SendAsync(request));
+
+        network.Sent.ShouldHaveSingleItem();
+    }
+
+    [Fact]
+    public async Task Send_RedirectedToAServerThatIsDown_IsNotRepeated()
+    {
+        await fixture.StartAsync("http://a:81");
+        var network = new StubHandler((request, _) =>
+        {
+            request.RequestUri = new("http://receipts/7");
+            throw new HttpRequestException(HttpRequestError.ConnectionError);
+        });
+        using var client = Client(network);
+
+        await Should.ThrowAsync<HttpRequestException>(client.SendAsync(Request("POST", "10")));
+
+        network.Sent.ShouldHaveSingleItem();
     }
 
     [Fact]

@@ -70,6 +70,11 @@ public sealed class KestrelLikenessTests
         ["misdirected"] = (http, _) => Task.FromResult(http.Response.StatusCode = 421),
         ["unavailable"] = (http, _) => Results.Text("busy", statusCode: 503).ExecuteAsync(http),
         ["no content"] = (http, _) => Task.FromResult(http.Response.StatusCode = 204),
+        ["no content with a body"] = (http, _) =>
+        {
+            http.Response.StatusCode = 204;
+            return http.Response.WriteAsync("abc");
+        },
         ["reason"] = (http, _) => Task.FromResult(http.Features.GetRequiredFeature<IHttpResponseFeature>().ReasonPhrase = "Fine"),
         ["line break"] = (http, _) => Task.FromResult(http.Response.Headers.Location = "a\r\nSet-Cookie: b"),
         ["not ASCII"] = (http, _) => Task.FromResult(http.Response.Headers.Location = "ü"),

@@ -190,6 +190,8 @@ internal sealed class ValueCluster() : LocalCluster(Space)
         var builder = TestApplication.CreateBuilder();
         builder.Services.AddShardGateway(Space, configure, router => router.Servers = [Address]);
         builder.Services.AddRequestTimeouts(options => options.DefaultPolicy = new() { Timeout = TimeSpan.FromMilliseconds(200) });
+        builder.Services.AddResponseCaching();
+        builder.Services.AddOutputCache(options => options.AddBasePolicy(policy => policy.Expire(TimeSpan.FromMinutes(1))));
         if (time is not null)
         {
             builder.Services.AddKeyedSingleton(Space, (provider, _) => new ShardGateway(
@@ -203,6 +205,9 @@ internal sealed class ValueCluster() : LocalCluster(Space)
         {
             routes.UseWhen(context => context.Request.Query.ContainsKey("buffered"), branch => branch.Use(BufferAsync));
             routes.UseWhen(context => context.Request.Query.ContainsKey("hurried"), branch => branch.UseRequestTimeouts());
+            routes.UseWhen(context => context.Request.Query.ContainsKey("stored"), branch => branch.UseResponseCaching());
+            routes.UseWhen(context => context.Request.Query.ContainsKey("output"), branch => branch.UseOutputCache());
+            routes.UseWhen(context => context.Request.Query.ContainsKey("form"), branch => branch.Use(ReadFormAsync));
             routes.MapShardGateway("/values/{key}", ShardKey.Route("key"));
             foreach (var place in new[] { "headers", "large", "chunks", "events", "socket", "role", "keys" })
                 routes.MapShardGateway($"/{place}/{{key}}/{{**rest}}", ShardKey.Route("key"));
@@ -210,6 +215,12 @@ internal sealed class ValueCluster() : LocalCluster(Space)
         });
         await app.Services.GetRequiredService<ShardRouter>().WaitForTableAsync();
         return app;
+    }
+
+    private static async Task ReadFormAsync(HttpContext context, RequestDelegate next)
+    {
+        await context.Request.ReadFormAsync();
+        await next(context);
     }
 
     private sealed class NoState : IShardHandler;

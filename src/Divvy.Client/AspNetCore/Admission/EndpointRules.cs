@@ -4,12 +4,13 @@ using Divvy.Client.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 
 namespace Divvy.Client.AspNetCore.Admission;
 
 /// <summary>Looks at the application's endpoints when it starts, so that a rule that can never find a key is no riddle
 /// for the first caller.</summary>
-internal static class EndpointRules
+internal static partial class EndpointRules
 {
     /// <summary>The namespaces in which endpoints require a shard.</summary>
     /// <exception cref="InvalidOperationException">A rule reads a route parameter its endpoint does not have, or a
@@ -33,6 +34,11 @@ internal static class EndpointRules
                         + $" '{route.RoutePattern.RawText}' does not have: name a part of the path, or use"
                         + " ShardKey.Header, Query or From.");
             }
+            else if (KeySpelling.FindAmbiguousType(endpoint, key) is { } type)
+            {
+                var logger = services.GetRequiredService<ILogger<ShardHost>>().Escaped();
+                LogAmbiguousKey(logger, endpoint.DisplayName, key.Source, type.Name);
+            }
         }
         return errors.Count == 0
             ? used
@@ -43,6 +49,13 @@ internal static class EndpointRules
     public static string NamespaceOf(Endpoint endpoint, IServiceProvider services) => HostedNamespaces.Resolve(
         services, endpoint.Metadata.GetRequiredMetadata<IShardRule>().Namespace, endpoint.DisplayName,
         "RequireShard(key, space: \"...\") or [RequireShard(Namespace = \"...\")]");
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "The key of {Endpoint} is the text of {Source}, but its handler gets a {Type}. Two spellings of one value, such"
+            + " as upper and lower case, would have two owners. Return one spelling from ShardKey.From, or bind a"
+            + " string.")]
+    private static partial void LogAmbiguousKey(ILogger logger, string? endpoint, string source, string type);
 
     private static IEnumerable<string> AmbiguousParameters(Endpoint endpoint, HostedNamespaces namespaces) =>
         from parameter in endpoint.Metadata.GetMetadata<MethodInfo>()?.GetParameters() ?? []

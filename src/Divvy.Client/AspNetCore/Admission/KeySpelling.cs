@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Reflection;
 using Microsoft.AspNetCore.Http;
@@ -33,6 +34,16 @@ internal sealed class KeySpelling
         return type == typeof(string) || type == typeof(Guid) || Integers.Contains(type) ? new(parameter, type!) : null;
     }
 
+    /// <summary>The type that a handler binds its key to, if several texts can give one value of it but stay different
+    /// keys. Null: there is none.</summary>
+    public static Type? FindAmbiguousType(Endpoint endpoint, ShardKey rule)
+    {
+        if (rule is not { Name: { } name, IsText: false } || Of(endpoint, rule) is not null)
+            return null;
+        var type = BoundType(endpoint, name) ?? MemberType(endpoint, name);
+        return type is null || type == typeof(string) ? null : Nullable.GetUnderlyingType(type) ?? type;
+    }
+
     /// <summary>Null: the handler cannot bind the value.</summary>
     public string? Read(HttpContext context)
     {
@@ -48,14 +59,39 @@ internal sealed class KeySpelling
     {
         var ofHandler =
             from bound in endpoint.Metadata.GetOrderedMetadata<IParameterBindingMetadata>()
-            let route = bound.ParameterInfo.GetCustomAttributes().OfType<IFromRouteMetadata>().FirstOrDefault()
-            select (Name: route?.Name ?? bound.Name, Type: bound.ParameterInfo.ParameterType);
+            let name = NameOf(bound.ParameterInfo.GetCustomAttributes()) ?? bound.Name
+            select (Name: name, Type: bound.ParameterInfo.ParameterType);
         var ofAction =
             from bound in endpoint.Metadata.GetMetadata<ActionDescriptor>()?.Parameters ?? []
             select (Name: bound.BindingInfo?.BinderModelName ?? bound.Name, Type: bound.ParameterType);
         return ofHandler.Concat(ofAction)
             .FirstOrDefault(bound => parameter.Equals(bound.Name, StringComparison.OrdinalIgnoreCase)).Type;
     }
+
+    /// <summary>MVC also binds the properties of an action's model, unless that comes from a body or is a service.
+    /// </summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "MVC cannot be trimmed.")]
+    private static Type? MemberType(Endpoint endpoint, string name)
+    {
+        var types =
+            from model in endpoint.Metadata.GetMetadata<ActionDescriptor>()?.Parameters ?? []
+            where model.BindingInfo?.BindingSource is not { IsGreedy: true }
+            from property in model.ParameterType.GetProperties()
+            let bound = NameOf(property.GetCustomAttributes()) ?? property.Name
+            where property.CanWrite && name.Equals(bound, StringComparison.OrdinalIgnoreCase)
+            select property.PropertyType;
+        return types.FirstOrDefault();
+    }
+
+    private static string? NameOf(IEnumerable<Attribute> attributes) => attributes
+        .Select(attribute => attribute switch
+        {
+            IFromRouteMetadata route => route.Name,
+            IFromQueryMetadata query => query.Name,
+            IFromHeaderMetadata header => header.Name,
+            _ => null,
+        })
+        .FirstOrDefault(name => name is not null);
 
     private static Type? ConstrainedType(Endpoint endpoint, string parameter) =>
         (endpoint as RouteEndpoint)?.RoutePattern.GetParameter(parameter)?.ParameterPolicies

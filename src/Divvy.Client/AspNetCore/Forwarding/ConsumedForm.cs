@@ -6,12 +6,14 @@ using Microsoft.Net.Http.Headers;
 
 namespace Divvy.Client.AspNetCore.Forwarding;
 
-/// <summary>Gives a request a body again after a middleware has read its form, so that the owner gets that form.
+/// <summary>Gives a request a body again after a middleware has read it or its form, so that the owner gets it.
 /// </summary>
 internal static class ConsumedForm
 {
     public static void RestoreBody(HttpRequest request)
     {
+        if (request.Body.CanSeek)
+            request.Body.Position = 0;
         if (request.Body.CanSeek || request.HttpContext.Features.Get<IFormFeature>()?.Form is not { } form)
             return;
         var fields = form.SelectMany(field => field.Value.Select(value => KeyValuePair.Create(field.Key, value ?? "")));

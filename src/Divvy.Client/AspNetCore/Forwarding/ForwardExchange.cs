@@ -8,6 +8,7 @@ using Microsoft.AspNetCore.Diagnostics;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.OutputCaching;
+using Microsoft.AspNetCore.ResponseCaching;
 using Microsoft.Net.Http.Headers;
 using Yarp.ReverseProxy.Forwarder;
 
@@ -71,6 +72,8 @@ internal sealed class ForwardExchange(
         context.Features.Get<IHttpsCompressionFeature>()?.Mode = HttpsCompressionMode.DoNotCompress;
         // The response may be compressed for this caller, and the owner's writes would not invalidate it here.
         context.Features.Get<IOutputCacheFeature>()?.Context.AllowCacheStorage = false;
+        // Only the owner's endpoint knows which of them matter.
+        context.Features.Get<IResponseCachingFeature>()?.VaryByQueryKeys = ["*"];
         return true;
     }
 

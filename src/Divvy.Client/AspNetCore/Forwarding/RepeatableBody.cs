@@ -11,6 +11,8 @@ internal sealed class RepeatableBody(Stream source, int limit) : SequentialStrea
     private MemoryStream? kept = new();
     private int replayed;
 
+    public Stream Source => source;
+
     /// <summary>Told of each read: the request makes progress.</summary>
     public Action? Progress { get; set; }
 

@@ -7,6 +7,7 @@ using Divvy.Client.Routing;
 using Divvy.Client.Tunnels.Sending;
 using Grpc.AspNetCore.Server;
 using Grpc.Core;
+using Microsoft.AspNetCore.Diagnostics;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.DependencyInjection;
@@ -50,6 +51,8 @@ internal sealed class RequestForwarder(ShardHost host, bool usesTunnels = true)
         UsedRoute? route = null,
         CancellationToken abandoned = default)
     {
+        if (IsErrorPage(context))
+            return ForwardResult.Completed;
         var arrival = RequestArrival.Of(context);
         var isCleartextHttp2 = arrival.IsCleartext && HttpProtocol.IsHttp2(context.Request.Protocol);
         target = WithPeerPort(target, context, isCleartextHttp2);
@@ -89,15 +92,16 @@ internal sealed class RequestForwarder(ShardHost host, bool usesTunnels = true)
             error ??= await Forwarder.Value.SendAsync(
                 context, target.Address, peers, ConfigOf(context, target, isCleartextHttp2), exchange,
                 attempt.LendToken()).ConfigureAwait(false);
-            if (context.RequestAborted.IsCancellationRequested || context.Response.HasStarted
-                || (error == ForwarderError.None && !exchange.IsRefused)
-                || IsCallersFault(context, error.Value))
+            if (IsAnswered(context, error.Value, exchange))
+            {
+                // The application's middleware may rewind the body that it has buffered.
+                context.Request.Body = body.Source;
                 return ForwardResult.Completed;
+            }
             var failure = ResetResponse(context, exchange);
-            var (outcome, reason) = exchange.IsRefused ? (responded, "rejected it")
-                : silence.IsCancellationRequested ? (AttemptOutcome.Unanswered, "did not respond in time")
-                : (OutcomeOf(failure, exchange),
-                    $"cannot be reached ({failure?.SafeMessage() ?? "the response was interrupted"})");
+            var (outcome, reason) = exchange.IsRefused
+                ? (responded, "rejected it")
+                : Describe(failure, exchange, silence.IsCancellationRequested);
             if (abandoned.IsCancellationRequested && !exchange.HasResponse && outcome != AttemptOutcome.NotSent)
                 outcome = AttemptOutcome.Abandoned;
             return new ForwardResult(
@@ -108,6 +112,25 @@ internal sealed class RequestForwarder(ShardHost host, bool usesTunnels = true)
             body.Progress = null;
             body.Rewind();
         }
+    }
+
+    /// <summary>Whether the attempt has ended the request. A response that broke off is kept out of caches.</summary>
+    private static bool IsAnswered(HttpContext context, ForwarderError error, ForwardExchange exchange)
+    {
+        if (error != ForwarderError.None && context.Response.HasStarted)
+            BrokenResponse.Note(context);
+        BrokenResponse.ThrowIfCached(context);
+        return context.RequestAborted.IsCancellationRequested || context.Response.HasStarted
+            || (error == ForwarderError.None && !exchange.IsRefused)
+            || IsCallersFault(context, error);
+    }
+
+    private static (AttemptOutcome, string) Describe(Exception? failure, ForwardExchange exchange, bool isSilent)
+    {
+        if (isSilent)
+            return (AttemptOutcome.Unanswered, "did not respond in time");
+        var cause = failure?.SafeMessage() ?? "the response was interrupted";
+        return (OutcomeOf(failure, exchange), $"cannot be reached ({cause})");
     }
 
     private ForwardTarget WithPeerPort(ForwardTarget target, HttpContext context, bool isCleartextHttp2) => target with
@@ -121,6 +144,12 @@ internal sealed class RequestForwarder(ShardHost host, bool usesTunnels = true)
     private static bool IsCallersFault(HttpContext context, ForwarderError error) =>
         error == ForwarderError.RequestBodyClient
         && context.Features.Get<IForwarderErrorFeature>()?.Exception?.InnerException is not OperationCanceledException;
+
+    /// <summary>The owner would get the original request, and run it again. So the caller gets only the status.
+    /// </summary>
+    private static bool IsErrorPage(HttpContext context) =>
+        context.Features.Get<IExceptionHandlerFeature>() is not null
+        || context.Features.Get<IStatusCodeReExecuteFeature>() is not null;
 
     /// <summary>Such a call has no response headers until its first message, which can take any time.</summary>
     private static bool IsGrpcStream(HttpContext context) =>
@@ -156,10 +185,7 @@ internal sealed class RequestForwarder(ShardHost host, bool usesTunnels = true)
         if (context.Request.Body is RepeatableBody known)
             return known;
         ConsumedForm.RestoreBody(context.Request);
-        var source = context.Request.Body;
-        if (source.CanSeek)
-            source.Position = 0;
-        var body = new RepeatableBody(source, host.Options.MaxRepeatedBytes);
+        var body = new RepeatableBody(context.Request.Body, host.Options.MaxRepeatedBytes);
         context.Request.Body = body;
         return body;
     }
@@ -193,6 +219,7 @@ internal sealed class RequestForwarder(ShardHost host, bool usesTunnels = true)
         {
             if (request.Content is { } body)
                 request.Content = new StreamedContent(body);
+            HttpAttempt.PreventSilentRetry(request);
             return host.Peers.SendAsync(request, cancellationToken);
         }
     }

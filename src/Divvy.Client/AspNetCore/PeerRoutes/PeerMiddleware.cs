@@ -5,6 +5,8 @@ using Divvy.Client.Hosting;
 using Divvy.Client.Http;
 using Divvy.Client.Peers;
 using Divvy.Client.Requests;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -75,6 +77,9 @@ internal sealed class PeerMiddleware(RequestDelegate next, ShardHost host, IEnum
         var peer = TrustsNobody ? null : host.Verifier.Verify(proof);
         if (Take(headers, ShardHeaders.Origin) is { } origin && !TryApply(context, origin, peer) && !acceptsAll)
             return null;
+        // Windows authentication would keep its login for the connection, which carries the requests of many callers.
+        if (IsOfWindows(headers.Authorization) && headers.ContainsKey(ShardHeaders.Shard))
+            context.Features.Set<IConnectionItemsFeature>(new OwnItems());
         if (peer is null && !acceptsAll)
         {
             foreach (var name in PeerHeaders)
@@ -101,6 +106,15 @@ internal sealed class PeerMiddleware(RequestDelegate next, ShardHost host, IEnum
         return true;
     }
 
+    private static bool IsOfWindows(string? login) => login is not null
+        && (login.StartsWith("Negotiate ", StringComparison.OrdinalIgnoreCase)
+            || login.StartsWith("NTLM ", StringComparison.OrdinalIgnoreCase));
+
     private static string? Take(IHeaderDictionary headers, string name) =>
         headers.Remove(name, out var values) ? values.ToString() : null;
+
+    private sealed class OwnItems : IConnectionItemsFeature
+    {
+        public IDictionary<object, object?> Items { get; set; } = new ConnectionItems();
+    }
 }

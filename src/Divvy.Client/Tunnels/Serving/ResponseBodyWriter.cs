@@ -95,7 +95,7 @@ internal sealed class ResponseBodyWriter(OutgoingResponse response, ResponseSend
     private Memory<byte> TakeUnflushed()
     {
         var count = 0;
-        if (!isHead)
+        if (!isHead && response.MayHaveBody)
             count = chunks?.Decode(buffer.AsSpan(0, unflushed)) ?? unflushed;
         unflushed = 0;
         return buffer.AsMemory(0, count);
@@ -105,14 +105,14 @@ internal sealed class ResponseBodyWriter(OutgoingResponse response, ResponseSend
     {
         if (isHead || sender.IsAborted)
             return;
-        if (unflushed > 0 && (!response.MayHaveBody || sender.HasEnded))
-        {
-            throw new InvalidOperationException(
-                $"The response has ended, or its status {response.StatusCode} allows no body.");
-        }
+        // A body that the status forbids is dropped. Kestrel's caller gets that status too, and no broken connection.
+        if (!response.MayHaveBody)
+            return;
+        if (unflushed > 0 && sender.HasEnded)
+            throw new InvalidOperationException("The response has ended.");
         var total = sender.SentBytes + unflushed;
         var expected = response.HasStarted ? length : response.Headers.ContentLength;
-        if (response.MayHaveBody && (total > expected || (isFinal && total < expected)))
+        if (total > expected || (isFinal && total < expected))
             throw new InvalidOperationException($"Response Content-Length mismatch: {total} of {expected} bytes.");
     }
 }

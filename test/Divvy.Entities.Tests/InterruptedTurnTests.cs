@@ -1,6 +1,7 @@
 using Divvy.Client.Storage;
 using Divvy.Entities.Tests.Fixtures;
 using Divvy.StorageFormats;
+using Divvy.TestKit;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Divvy.Entities.Tests;
@@ -52,6 +53,30 @@ public sealed class InterruptedTurnTests
         await world.Cluster.WaitForEntitiesAsync();
 
         (await world.Scripted("k").ResultsAsync()).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task Turn_WhileTheLastInstanceStops_MakesItsCallsAndEnds()
+    {
+        await using var world = await World.StartAsync(1);
+        var held = world.Script.Hold("began");
+        world.Programs["pay"] = async run =>
+        {
+            await world.Script.RunAsync("began", default);
+            foreach (var wallet in Enumerable.Range(0, 8))
+                await run[$"wallet-{wallet}"].AppendAsync("pay");
+            return "paid";
+        };
+        var paying = world.Scripted("k").RunAsync("pay");
+        await world.EnteredAsync("began");
+        var host = world.Cluster.Instances[0].Hosts.Single();
+
+        var stopping = world.Cluster.Instances[0].DrainAsync();
+        await Eventually.Until(() => host.IsFinishing, "the end of the drain");
+        held.SetResult();
+
+        (await paying).ShouldBe("paid");
+        await stopping;
     }
 
     [Fact]

@@ -12,6 +12,7 @@ internal sealed class Departures(Func<ShardId, RoleAssignment?> newest, TimeSpan
 {
     private readonly Lock gate = new();
     private readonly ConcurrentDictionary<ShardId, Departure> shards = [];
+    private bool areAllLeaving;
 
     public bool IsOverdue(ShardId shard) => shards.TryGetValue(shard, out var known) && known.IsOverdue;
 
@@ -42,9 +43,17 @@ internal sealed class Departures(Func<ShardId, RoleAssignment?> newest, TimeSpan
         }
     }
 
+    /// <summary>Every shard leaves, whatever its role is.</summary>
+    public void BeginAll()
+    {
+        lock (gate)
+            areAllLeaving = true;
+        Look(changed: null);
+    }
+
     private void Look(ShardId shard, Departure departure)
     {
-        if (newest(shard)?.Role != ShardRole.Active)
+        if (areAllLeaving || newest(shard)?.Role != ShardRole.Active)
             departure.Begin();
         else if (!departure.TryCallOff())
             shards.TryRemove(shard, out _);

@@ -19,9 +19,6 @@ internal interface IHostStore
     /// <summary>Whether the session has yet to compare its build with the stored shapes.</summary>
     bool AwaitsShapes { get; }
 
-    /// <summary>Whether its shards run entities, whose turns can call other shards.</summary>
-    bool HasEntities => false;
-
     /// <summary>Why this instance's build must not read the stored values; null: it is not rejected.</summary>
     string? ShapeRejection { get; }
 

@@ -7,6 +7,13 @@ namespace Divvy.Client.Hosting;
 // Starts, drains and stops the host.
 public sealed partial class ShardHost
 {
+    private static readonly TimeSpan finishingPoll = TimeSpan.FromMilliseconds(10);
+
+    private bool isFinishing;
+
+    /// <summary>It stops, and admits only the requests that running ones send.</summary>
+    internal bool IsFinishing => Volatile.Read(ref isFinishing);
+
     /// <summary>Starts registering and returns immediately. Failures are logged and retried.</summary>
     /// <exception cref="InvalidOperationException">The host was already started or has no address.</exception>
     public void Start()
@@ -116,8 +123,7 @@ public sealed partial class ShardHost
     {
         if (!TryEnd(out var loop))
             return;
-        // A turn would wait for a shard that is closed, and time out half done. An interrupted one is finished later.
-        if (HasNoSuccessor && options.Store?.HasEntities != true)
+        if (HasNoSuccessor)
             await RetireAsync(cancellationToken).ConfigureAwait(false);
         var leaving = shell.Read(machine => machine.Session);
         loop?.Leave();
@@ -169,10 +175,24 @@ public sealed partial class ShardHost
     /// again for as long as its reason holds.</summary>
     internal void RestartSession() => _ = session?.RestartAsync(Ended);
 
+    /// <summary>If nobody takes the shards, admits only the requests that running ones send, and waits until all have
+    /// ended or are overdue (R35). It can be called again.</summary>
+    internal async Task FinishRequestsAsync(CancellationToken cancellationToken)
+    {
+        if (!HasNoSuccessor || Interlocked.Exchange(ref isFinishing, true))
+            return;
+        directory.Departures.BeginAll();
+        var began = clock.Time.GetTimestamp();
+        while (shell.Read(machine => machine.HasRequests) && !cancellationToken.IsCancellationRequested
+            && clock.Time.GetElapsedTime(began) < options.MoveGracePeriod + Departure.Unwinding)
+            await Task.Delay(finishingPoll, clock.Time, CancellationToken.None).ConfigureAwait(false);
+    }
+
     /// <summary>Lets the handlers save the shards that nobody has taken. The rest of the stop reports one that is late.
     /// </summary>
     private async Task RetireAsync(CancellationToken cancellationToken)
     {
+        await FinishRequestsAsync(cancellationToken).ConfigureAwait(false);
         shell.Drive((machine, now) => machine.Retire(now));
         await shell.WhenEmptyAsync(cancellationToken).WaitAsync(options.HandlerTimeout, clock.Time, cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

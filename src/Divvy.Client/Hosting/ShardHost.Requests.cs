@@ -21,7 +21,7 @@ public sealed partial class ShardHost
     /// <summary>Lets a request in where the shard is owned and open; null: <see cref="EnterAsync"/> decides.</summary>
     internal ShardAdmission? TryEnter(ShardId shard)
     {
-        if (shell.FindGate(shard) is not { } door || !door.TryEnter(clock.NowMs, out var admission))
+        if (IsFinishing || shell.FindGate(shard) is not { } door || !door.TryEnter(clock.NowMs, out var admission))
             return null;
         return Decided(shard, new AdmitResult { Kind = AdmitKind.Serve, Admission = admission });
     }
@@ -82,6 +82,8 @@ public sealed partial class ShardHost
 
     private async ValueTask<ShardAdmission> EnterSlowlyAsync(ShardRequest request, CancellationToken cancellationToken)
     {
+        if (IsFinishing && request is { Stamp: null, Nested: false } && IsOpen(request.Shard))
+            return Decided(request.Shard, new AdmitResult { Kind = AdmitKind.Misdirected });
         var maxWait = request.MaxWait is { } wait && wait < options.MaxQueueTime ? wait : options.MaxQueueTime;
         // Whatever is still inside has been cancelled, and waits for nothing any more.
         if (directory.Departures.IsOverdue(request.Shard))

@@ -25,8 +25,7 @@ public static class ShardProbeEndpointExtensions
         var checks = services.GetRequiredService<IOptions<HealthCheckServiceOptions>>().Value.Registrations;
         if (checks.All(check => check.Name != CheckName))
             checks.Add(ShardHostHealthCheck.Describe(CheckName, HealthStatus.Unhealthy, tags: null));
-        // An endpoint of the application with the same path comes first, such as Aspire's /health.
-        var probes = endpoints.MapGroup("").AllowAnonymous().WithOrder(1);
+        var probes = endpoints.MapGroup("").AllowAnonymous().WithMetadata(ProbeRoutePolicy.Mark);
         probes.MapHealthChecks("/health", new() { Predicate = _ => false });
         probes.MapHealthChecks("/ready");
         return probes;

@@ -34,6 +34,7 @@ internal static class ShardEndpointServices
                 HostedNamespaces.HostOf(provider, (string)key!)!,
                 provider.GetRequiredKeyedService<HostRouting>(key)));
         services.TryAddEnumerable(ServiceDescriptor.Singleton<MatcherPolicy, ShardEndpointPolicy>());
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<MatcherPolicy, ProbeRoutePolicy>());
         // Filters run in the order of their registration, and the host has added its own, such as AllowedHosts.
         if (!DesignTime.IsActive)
             services.Insert(0, ServiceDescriptor.Singleton<IStartupFilter, PeerStartupFilter>());

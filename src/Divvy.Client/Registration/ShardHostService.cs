@@ -64,6 +64,7 @@ internal sealed class ShardHostService(IServiceProvider services) : IHostedLifec
         }
         foreach (var host in hosts.Where(host => host.HasNoSuccessor))
             services.GetKeyedService<HostRouting>(host.Namespace)?.Router.ExpectNoOwners();
+        await Task.WhenAll(hosts.Select(host => host.FinishRequestsAsync(cancellationToken))).ConfigureAwait(false);
         await Task.WhenAll(hosts.Select(host => host.StopAsync(cancellationToken))).ConfigureAwait(false);
     }
 

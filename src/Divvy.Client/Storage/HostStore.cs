@@ -20,8 +20,6 @@ internal sealed class HostStore(Func<OpenShards> shards, string space) : IHostSt
 
     public bool AwaitsShapes => shards().ShapeGuard is { HasVerdict: false };
 
-    public bool HasEntities => shards().CreateWorker is not null;
-
     public string? ShapeRejection => shards().ShapeGuard?.Rejection;
 
     public string ShapeReport => shards().ShapeGuard?.Report ?? "";

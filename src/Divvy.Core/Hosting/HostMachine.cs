@@ -323,6 +323,9 @@ public sealed class HostMachine
             shard.Running?.Call.Kind, shard.Failures, shard.Error)),
     ];
 
+    /// <summary>Whether a request is inside any shard.</summary>
+    internal bool HasRequests => driver.Shards.Any(shard => shard.HasRequests);
+
     /// <summary>The host stops, and nobody can take its shards. Their handlers still get to save, while the session
     /// lasts (R35). That is complete when the machine <see cref="IsEmpty"/>.</summary>
     internal void Retire(long nowMs)

@@ -29,6 +29,10 @@ internal static class StoredItems
                select $"{EntitySource.Library}.StoredItems({names}, {string.Join(", ", parts)}, {tuples})";
     }
 
+    /// <summary>False: the record has nothing of this name, so it cannot show a change.</summary>
+    public static bool HasConstantPart(SyntaxNode name, SemanticModel model) =>
+        PatternOf(name, model).Trim('*').Length > 0;
+
     /// <summary>The text of an expression, with an asterisk for each part that is not constant.</summary>
     private static string PatternOf(SyntaxNode? node, SemanticModel model) => node switch
     {

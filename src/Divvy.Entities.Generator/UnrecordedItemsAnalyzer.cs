@@ -20,7 +20,8 @@ public sealed class UnrecordedItemsAnalyzer : DiagnosticAnalyzer
 
     private static readonly DiagnosticDescriptor unnamed = EntityRules.Rule(
         Id, "The name of a collection is not recorded",
-        "The name of this collection comes from {0}, so renaming it would leave its items behind: pass a constant",
+        "The name of this collection comes from {0}, so renaming it would leave its items behind: pass a constant, or"
+            + " begin it with one",
         DiagnosticSeverity.Warning);
 
     private static readonly DiagnosticDescriptor unmoved = EntityRules.Rule(
@@ -52,6 +53,8 @@ public sealed class UnrecordedItemsAnalyzer : DiagnosticAnalyzer
         var name = call.Arguments.FirstOrDefault(argument => argument.Parameter?.Ordinal == 0)?.Value;
         if (name?.DescendantsAndSelf().Select(FindNameInCode).FirstOrDefault(one => one is not null) is { } source)
             context.ReportDiagnostic(Diagnostic.Create(unnamed, place, source.Name));
+        else if (name is not null && !StoredItems.HasConstantPart(name.Syntax, call.SemanticModel!))
+            context.ReportDiagnostic(Diagnostic.Create(unnamed, place, name.Syntax));
         if (call.Arguments.Any(argument => argument.Parameter?.Ordinal == 1 && CannotBeEmptied(argument.Value)))
             context.ReportDiagnostic(Diagnostic.Create(unmoved, place));
     }
@@ -75,6 +78,8 @@ public sealed class UnrecordedItemsAnalyzer : DiagnosticAnalyzer
             Field: { ContainingType.TypeKind: TypeKind.Enum } member,
             Parent: IInterpolationOperation or IInvocationOperation,
         } => member,
+        IFieldReferenceOperation { Field: { IsConst: true } number, Parent: IInterpolationOperation }
+            when number.Type.SpecialType != SpecialType.System_String => number,
         IParameterReferenceOperation { Parameter: var parameter }
             when parameter.GetAttributes().Any(one => one.AttributeClass?.Name == "CallerMemberNameAttribute") =>
             parameter,

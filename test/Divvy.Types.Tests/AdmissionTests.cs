@@ -88,6 +88,16 @@ public sealed class AdmissionTests
     }
 
     [Fact]
+    public void NewParameter_OfARecord_NeedsADefaultOrANullableType()
+    {
+        cluster.Deploy<Visit>();
+
+        cluster.Reject<VisitWith<int>>().Cause.ShouldContain("its parameter has no default value");
+        cluster.Reject<VisitWithRoom>().Cause.ShouldContain("its parameter has no default value");
+        cluster.Deploy<VisitWith<int?>>();
+    }
+
+    [Fact]
     public void NewEnum_BehindAGuard_KeepsItsFirstDefault()
     {
         var stored = cluster.Deploy<Guarded>().Write(new("ann"));
@@ -327,4 +337,10 @@ public sealed class AdmissionTests
     private sealed class Seconds() : Span(TimeSpan.FromSeconds(1));
 
     private sealed class Minutes() : Span(TimeSpan.FromMinutes(1));
+
+    public sealed record Visit(string Pet);
+
+    public sealed record VisitWith<T>(string Pet, T Room);
+
+    public sealed record VisitWithRoom(string Pet, string Room);
 }

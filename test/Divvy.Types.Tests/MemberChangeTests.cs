@@ -210,7 +210,7 @@ public sealed class MemberChangeTests
 
     public readonly record struct Priced<TCurrency>(int Amount, TCurrency Currency);
 
-    public sealed record Extended<T>(int X, T Added);
+    public sealed record Extended<T>(int X, T Added = default!);
 
     public sealed record WithFee(int X, int Added = 5);
 

@@ -7,6 +7,7 @@ namespace Divvy.Types.Tests;
 /// <summary>Changes of a method's parameters or a collection's keys, with a rollback.</summary>
 public sealed class PlaceChangeTests
 {
+    private readonly ShardStoreOptions options = new();
     private ShapeRecord record = new();
     private long sessions;
 
@@ -55,6 +56,18 @@ public sealed class PlaceChangeTests
     }
 
     [Fact]
+    public void Items_OfTwoKindsOfNumbers_CannotBeMigratedAtOnce()
+    {
+        var cents = new StoredPlace(PlaceKind.Items, "Hive", "cents") { Type = typeof(int), Format = "list" };
+        var euros = new StoredPlace(PlaceKind.Items, "Hive", "euros") { Type = typeof(decimal), Format = "list" };
+        Deploy(cents, euros).ShouldBeEmpty();
+
+        options.AddMigration<int, Price>(old => new(old / 100m)).AddMigration<decimal, Price>(old => new(old));
+
+        Deploy(cents with { Type = typeof(Price) }, euros with { Type = typeof(Price) }).ShouldContain("looks like");
+    }
+
+    [Fact]
     public void Class_WithItems_ThatGetsAState_IsRejected()
     {
         var state = new StoredPlace(PlaceKind.State, "Hive");
@@ -96,12 +109,14 @@ public sealed class PlaceChangeTests
     /// <summary>Stops all versions, and starts one. Returns why it is rejected.</summary>
     private string Deploy(params StoredPlace[] places)
     {
-        var shapes = new NamespaceShapes(new());
+        var shapes = new NamespaceShapes(options);
         shapes.Declare(() => places);
         var verdict = ShapeAdmission.Decide(record, shapes.ApplicantOf(++sessions, "") with { LiveSessions = [] });
         record = verdict.Record;
         return string.Concat(ShapeChange.Describe(verdict.Changes));
     }
+
+    public sealed record Price(decimal Euros);
 
     public sealed record Dose(int Mg);
 

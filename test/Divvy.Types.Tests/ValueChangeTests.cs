@@ -45,7 +45,9 @@ public sealed class ValueChangeTests
         cluster.Deploy<HashSet<DatedDose>>();
 
         cluster.Reject<HashSet<Dose>>().Remedy.ShouldContain("""[RemovedMembers("year")]""", Case.Insensitive);
-        cluster.Deploy<HashSet<UndatedDose>>();
+        var merged = cluster.Reject<HashSet<UndatedDose>>();
+        merged.Cause.ShouldContain("would merge elements");
+        cluster.Deploy<HashSet<UndatedDose>>(store => store.AcceptChange(merged.Id));
     }
 
     [Fact]

@@ -47,7 +47,8 @@ internal sealed class BuildShapes
     /// <summary>The JSON that a member has unless it is set. Null: that is not known.</summary>
     public string? FindDefault(TypeShape shape, MemberShape member)
     {
-        if (FindMember(shape, member.Name) is not var (catalog, owner, property))
+        if (FindMember(shape, member.Name) is not var (catalog, owner, property)
+            || TypeLayout.SetsOtherMembers(property.AttributeProvider))
             return null;
         try
         {
@@ -58,9 +59,7 @@ internal sealed class BuildShapes
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            // Without a default, an older version accepts the member only if it is empty.
-            var isKnown = catalog.Shapes[member.Type].IsNumbered && property.AssociatedParameter is null;
-            return isKnown && InitialValues.TryGet(property, owner, out var value) ? $"{value:D}" : null;
+            return FindDefaultAlone(property, owner);
         }
     }
 
@@ -69,12 +68,39 @@ internal sealed class BuildShapes
     {
         if (FindMember(type, member) is not var (catalog, owner, property))
             return null;
+        if (TypeLayout.SetsOtherMembers(property.AttributeProvider) && property.AssociatedParameter is null)
+            return DifferenceKind.Forwarding;
         if (InitialValues.Varies(property, owner, ((JsonCallSerializer)catalog.Serializer).Comparer))
             return DifferenceKind.VaryingDefault;
         if (InitialValues.IsLost(property, owner))
             return DifferenceKind.LostDefault;
         var isAlwaysWritten = type.Find(member) is { IsOmissible: false };
-        return isAlwaysWritten && InitialValues.IsUnwritable(property, owner) ? DifferenceKind.UnwritableDefault : null;
+        if (isAlwaysWritten && InitialValues.IsUnwritable(property, owner))
+            return DifferenceKind.UnwritableDefault;
+        return property.AssociatedParameter is { IsMemberInitializer: false, HasDefaultValue: false, IsNullable: false }
+            ? DifferenceKind.MissingDefault
+            : null;
+    }
+
+    /// <summary>For a type whose constructor rejects default arguments, or that has another member which cannot be
+    /// written. Without a default, an older version accepts the member only if it is empty.</summary>
+    private static string? FindDefaultAlone(JsonPropertyInfo property, JsonTypeInfo owner)
+    {
+        if (property.CustomConverter is not null || (property.NumberHandling ?? owner.NumberHandling) is not null)
+            return null;
+        object? value;
+        if (property.AssociatedParameter is { IsMemberInitializer: false, HasDefaultValue: true } parameter)
+            value = parameter.DefaultValue;
+        else if (property.AssociatedParameter is not null || !InitialValues.TryGet(property, owner, out value))
+            return null;
+        try
+        {
+            return JsonSerializer.Serialize(value, owner.Options.GetTypeInfo(property.PropertyType));
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            return null;
+        }
     }
 
     private (TypeCatalog Catalog, JsonTypeInfo Owner, JsonPropertyInfo Member)? FindMember(TypeShape shape, string name)

@@ -267,11 +267,7 @@ internal sealed class JsonTranslator(TypeCatalog catalog, ShapeBinding binding)
         foreach (var (older, shapes) in PlanOf(type).Restrictions)
         {
             if (ShapeFit.FindOutOfRange(json, older, shapes) is { } path)
-            {
-                throw new NotSupportedException(
-                    $"Instances of an older version are running, and could not read this value of {path}. It can be"
-                    + " stored when they have stopped.");
-            }
+                throw new TooWideException(path);
         }
     }
 

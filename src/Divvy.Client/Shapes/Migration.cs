@@ -19,8 +19,9 @@ internal sealed record Migration(
     /// <summary>Whether the source type is declared as nullable, as <c>int?</c> and <c>string?</c> are.</summary>
     public bool TakesNull { get; private init; }
 
+    /// <exception cref="ArgumentException">Nothing would show whether a value has been converted.</exception>
     public static Migration Of<TOld, TNew>(Func<TOld, TNew> convert, Func<TNew, TOld>? revert) => new(
-        typeof(TOld),
+        SourceOf(typeof(TOld), typeof(TNew)),
         typeof(TNew),
         static (serializer, bytes) => serializer.Read<TOld>(bytes),
         old => convert((TOld)old!),
@@ -28,6 +29,12 @@ internal sealed record Migration(
     {
         TakesNull = Nullable.GetUnderlyingType(typeof(TOld)) is not null || HasNullableParameter(convert.Method),
     };
+
+    private static Type SourceOf(Type from, Type to) => (Nullable.GetUnderlyingType(from) ?? from) != to
+        ? from
+        : throw new ArgumentException(
+            $"A migration cannot convert {to.Name} to itself. Give the member another name, and migrate the type that"
+                + " has it.");
 
     /// <summary>A type argument loses its annotation, but the parameter of a lambda has the same one. That of a named
     /// method need not, and a type parameter counts as nullable whatever its argument is.</summary>

@@ -95,7 +95,7 @@ internal static class ChangeTexts
             return BesideNewer(new(id, place, Sentence(cause), Remedy: ""));
         if (isRollback)
         {
-            var stored = $"A newer version has stored values that this one cannot read: {cause}.";
+            var stored = $"A newer version may have stored values that this one cannot read: {cause}.";
             return new(id, place, stored, $"Deploy that version again, or restore a backup from before it. {accept}");
         }
         var type = difference.Owner?.Text ?? newer.Text;
@@ -178,7 +178,7 @@ internal static class ChangeTexts
     private static string CauseOf(Difference difference, TypeShape older, TypeShape newer)
     {
         var (kind, subject, written, read, member) = difference;
-        return kind switch
+        return FindCauseInNewMember(kind, subject, member) ?? kind switch
         {
             DifferenceKind.OtherForm when IsOfOmission(difference) =>
                 $"{subject} can be left out of a value, and its initializer or that condition has changed",
@@ -210,12 +210,6 @@ internal static class ChangeTexts
                 $"'{member}' is new, and would get what was stored at its position as '{difference.Details.Written}'",
             DifferenceKind.OtherSource =>
                 $"{subject} is stored as {written.Text}, and would be converted by the migration from {read.Text}",
-            DifferenceKind.VaryingDefault =>
-                $"the new member {subject}.{member} has another default each time that a stored value is read",
-            DifferenceKind.LostDefault =>
-                $"stored values would not get the initial value of the new member {subject}.{member}",
-            DifferenceKind.UnwritableDefault =>
-                $"stored values would get a default for the new member {subject}.{member} that cannot be written",
             DifferenceKind.MergedElements =>
                 $"{subject} has lost its member '{member}', so a set would merge elements that differ only in it",
             DifferenceKind.MovedBit =>
@@ -245,6 +239,21 @@ internal static class ChangeTexts
         };
     }
 
+    private static string? FindCauseInNewMember(DifferenceKind kind, string subject, string member) => kind switch
+    {
+        DifferenceKind.VaryingDefault =>
+            $"the new member {subject}.{member} has another default each time that a stored value is read",
+        DifferenceKind.LostDefault =>
+            $"stored values would not get the initial value of the new member {subject}.{member}",
+        DifferenceKind.MissingDefault =>
+            $"stored values lack the new member {subject}.{member}, and its parameter has no default value",
+        DifferenceKind.Forwarding =>
+            $"the new property {subject}.{member} sets other members, so it would undo an older version's changes",
+        DifferenceKind.UnwritableDefault =>
+            $"stored values would get a default for the new member {subject}.{member} that cannot be written",
+        _ => null,
+    };
+
     private static string Migrate(TypeShape type) =>
         $"copy the former type as {type.Text}V1 and declare"
         + $" store.AddMigration<{type.Text}V1, {type.Text}>(convert, revert)";
@@ -265,6 +274,8 @@ internal static class ChangeTexts
             + " attribute with 'field:'.",
         DifferenceKind.ReusedPosition => $"Keep '{difference.Details.Written}' before it.",
         DifferenceKind.VaryingDefault => "Give it a constant default or none, and set it in a method.",
+        DifferenceKind.MissingDefault => "Give the parameter a default value, or make it nullable.",
+        DifferenceKind.Forwarding => "Give it [JsonIgnore], or remove its setter.",
         DifferenceKind.UnwritableDefault => "Make it nullable, or make it a property with an initializer.",
         DifferenceKind.LostDefault =>
             "If it has init, use set instead. Otherwise give the type a constructor without parameters.",
@@ -302,6 +313,7 @@ internal static class ChangeTexts
                 "Keep the former type and its converter, add a type with another name, and declare a migration.",
             DifferenceKind.GainedRule => "Undo that change.",
             DifferenceKind.OtherSource => $"Declare a migration from {written.Text} too.",
+            DifferenceKind.MergedElements when read.HasRemoved(member) => "Restore it.",
             DifferenceKind.MergedElements => $"Restore it. {remove}",
             DifferenceKind.MovedBit => "Keep the number of each member.",
             DifferenceKind.LostMember when read.Rules.Contains(TypeShape.RejectsUnknown) && gained is null =>

@@ -117,4 +117,10 @@ internal enum DifferenceKind
 
     /// <summary>A private field is new, and nothing declares whether it is data or a cache.</summary>
     UndeclaredField,
+
+    /// <summary>A member is new, and its constructor's parameter has no default value and is not nullable.</summary>
+    MissingDefault,
+
+    /// <summary>A property is new, and its setter has no field of its own to write.</summary>
+    Forwarding,
 }

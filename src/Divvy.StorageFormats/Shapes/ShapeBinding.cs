@@ -112,13 +112,15 @@ internal sealed class ShapeBinding
                 continue;
             var recorded = versions.First(version => owner.Equals(version.Types.GetValueOrDefault(owner.Name)));
             var parts = admitted.Reach([member.Type]).ToList();
-            if (varies && member.Type == first.Type && IsKept(parts, recorded))
+            var isAlike = member.Type == first.Type
+                || (KindOf(admitted, member) is not TypeKind.Opaque and var kind && kind == KindOf(recorded, first));
+            if (varies && isAlike && IsKept(parts, recorded))
                 yield return (member.Name, json, false);
             else if (json is "null")
                 continue;
             else if (parts.Exists(part => part.Formers.Count > 0) && !recorded.Reach([first.Type]).Any(HasMigration))
                 yield return (member.Name, json, true);
-            else if (HasOtherDefault(member, json) && (admitted.HasEnum(member) || IsKept(parts, recorded)))
+            else if (HasOtherDefault(member, json, isAlike) && (admitted.HasEnum(member) || IsKept(parts, recorded)))
                 yield return (member.Name, json, false);
         }
 
@@ -128,10 +130,13 @@ internal sealed class ShapeBinding
         static bool IsKept(List<TypeShape> parts, ShapeIndex recorded) =>
             (recorded.HasRules || parts.Exists(part => part.IsNumbered)) && !parts.Exists(HasMigration);
 
-        static bool HasOtherDefault(MemberShape member, string json) =>
+        static TypeKind KindOf(ShapeIndex shapes, MemberShape member) =>
+            shapes[member.Type] is { IsNullable: true } type ? shapes[type.Element].Kind : shapes[member.Type].Kind;
+
+        static bool HasOtherDefault(MemberShape member, string json, bool isAlike) =>
             member is { DefaultJson: not "", IsOmissible: false }
             && json != member.DefaultJson
-            && (member.DefaultJson is "null" || json[0] == '"' == (member.DefaultJson[0] == '"'));
+            && (isAlike || member.DefaultJson is "null" || json[0] == '"' == (member.DefaultJson[0] == '"'));
     }
 
     /// <summary>Why a caller must not use a place; null: it may.</summary>

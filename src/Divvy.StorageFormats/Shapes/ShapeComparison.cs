@@ -118,7 +118,8 @@ internal sealed class ShapeComparison
     private void NoteMerged()
     {
         var inSets = Pairs.Where(pair => pair.IsMerged).SelectMany(pair => pair.Collect());
-        foreach (var lost in inSets.Where(one => one.Kind == DifferenceKind.LostMember).Distinct().ToList())
+        var gone = inSets.Where(one => one.Kind is DifferenceKind.LostMember or DifferenceKind.RemovedMember);
+        foreach (var lost in gone.Distinct().ToList())
         {
             var pair = Pairs.First(one => one.Differences.Contains(lost));
             pair.Differences.Add(lost with { Kind = DifferenceKind.MergedElements });
@@ -131,7 +132,12 @@ internal sealed class ShapeComparison
         var alike = converted.GroupBy(one => (one.Use.Read.Name, one.Use.Position, one.Use.Written.Mark));
         foreach (var same in alike.Where(same => same.DistinctBy(one => one.Use.Source.Name).Count() > 1))
         {
-            if (!same.Any(one => one.Use.Source.Kind == TypeKind.Opaque))
+            var sources = same.Select(one => one.Use.Source).DistinctBy(source => source.Name).ToList();
+            // Items, arguments and whole values all have one position, so only their JSON tells them apart.
+            var areConfused = same.Key.Position == default && writer.HasRules
+                && (sources.CountBy(source => source.Kind).Any(kind => kind is (TypeKind.Number or TypeKind.Text, > 1))
+                    || (sources.Exists(source => source.IsNullable) && !same.First().Use.Read.IsNeverNull));
+            if (!areConfused && !sources.Exists(source => source.Kind == TypeKind.Opaque))
                 continue;
             foreach (var (use, at) in same.Where(one => one.Use.Source != one.Use.Read))
                 at.Add(DifferenceKind.UnusedMigration, use.Source, use.Read);
@@ -236,8 +242,9 @@ internal sealed class ShapeComparison
             return false;
         if (written.Kind is TypeKind.Number or TypeKind.Text)
             return true;
-        var isOnlyASource = writer.Types.Values.Any(type => type.Formers.Contains(source.Name));
-        return !isOnlyASource && writer.Types.TryGetValue(source.Name, out var other) && AreAlike(other, source);
+        var onlySources = writer.Types.Values.SelectMany(type => type.Formers).ToHashSet();
+        return writer.Types.Values.Any(
+            other => other.Text == source.Text && !onlySources.Contains(other.Name) && AreAlike(other, source));
     }
 
     /// <summary>No sample shows what a converter reads or writes.</summary>
@@ -395,7 +402,10 @@ internal sealed class ShapeComparison
             CompareMembers(written, read, at);
         CompareRules(written.Rules, read.Rules, written, read, at);
         CompareForms(written.WrittenBy, read.WrittenBy, written, read, at);
-        if (written.Derived.Count > 0 && written.Discriminator != read.Discriminator)
+        // Its values have no discriminator, so they would be read as the base type.
+        var becomesBase = writer.HasRules && written.Derived.Count == 0 && written.Text != read.Text
+            && read.Derived.Any(derived => reader[derived.Type].Text == written.Text);
+        if (becomesBase || (written.Derived.Count > 0 && written.Discriminator != read.Discriminator))
             at.Add(DifferenceKind.OtherType, written, read);
         foreach (var derived in written.Derived)
         {

@@ -16,7 +16,32 @@ internal static class UnclearAdditions
         [
             .. FindTakenEntries(comparison), .. FindFields(comparison), .. FindLostComparers(predecessor, build),
             .. FindUnmovedItems(predecessor, build), .. FindGainedStates(predecessor, build),
+            .. FindChangedSources(predecessor, build),
         ];
+    }
+
+    /// <summary>The source type of a migration that both have still reads the values that were never written again.
+    /// So it is checked as if it were stored in the place of its target.</summary>
+    private static IEnumerable<ShapeChange> FindChangedSources(ShapeIndex predecessor, ShapeIndex build)
+    {
+        return from before in SourcesOf(predecessor)
+               join now in SourcesOf(build) on (before.Place.Id, before.Text) equals (now.Place.Id, now.Text)
+               let comparison = ShapeComparison.Of(Only(predecessor, before.Place), Only(build, now.Place))
+               where comparison.Differences.Any(IsLoss)
+               from change in ChangePolicy.Forward(comparison, new() { HasRules = true }, isPredecessor: _ => true)
+               select change;
+
+        static IEnumerable<(Place Place, string Text)> SourcesOf(ShapeIndex version) =>
+            from place in version.Places.Values
+            where !place.IsTransient
+            from source in version.Reach([place.Type]).SelectMany(type => type.Formers).Distinct()
+            select (new Place(place) { Type = source }, version[source].Text);
+
+        static ShapeIndex Only(ShapeIndex version, Place place) =>
+            version with { Places = new Dictionary<string, Place> { [place.Id] = place } };
+
+        static bool IsLoss(Difference one) =>
+            one.Kind is DifferenceKind.LostMember or DifferenceKind.LostNumber or DifferenceKind.LostName;
     }
 
     /// <summary>Only a turn moves the items, so an entity that was never used again still has them in its state.

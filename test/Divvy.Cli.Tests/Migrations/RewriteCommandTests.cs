@@ -128,6 +128,7 @@ public sealed class Crate : Entity
     private EntityList<T> Open<T>() => GetList<T>("prices");
 }
 
+[SuppressMessage("Divvy", "DIVVY016", Justification = "Tests choose the names.")]
 public sealed class Basket : Entity
 {
     public async Task Add(string name)

@@ -128,7 +128,7 @@ public sealed class ShapeHistoryTests
         Reject<WithNoteAgain>().Cause.ShouldContain("WithoutNote.note is stored again");
         Deploy<WithSeats>();
         Join<WithNoteAgain>();
-        Reject<WithoutNote>().Cause.ShouldStartWith("A newer version has stored values");
+        Reject<WithoutNote>().Cause.ShouldStartWith("A newer version may have stored values");
     }
 
     [Fact]
@@ -176,7 +176,7 @@ public sealed class ShapeHistoryTests
         third.Rewrite(old).ShouldBe("""{"amount":1.5}""" + "\t");
         second.Read(third.Rewrite(old)).Amount.ShouldBe(1.5m);
         Deploy<Euros>(BothWays).Rewrite(third.Write(new(0.001m))).ShouldBe("""{"amount":0.001}""" + "\t");
-        Reject<Bare>().Cause.ShouldStartWith("A newer version has stored values");
+        Reject<Bare>().Cause.ShouldStartWith("A newer version may have stored values");
     }
 
     [Fact]
@@ -444,7 +444,7 @@ public sealed class ShapeHistoryTests
     [RemovedMembers("Note")]
     public sealed record WithoutNote(int Cents, int Seats = 1);
 
-    public sealed record WithNoteAgain(int Cents, int Seats, string Note);
+    public sealed record WithNoteAgain(int Cents, int Seats, string Note = "");
 
     public sealed record WithSeats(int Cents, int Seats = 1);
 
@@ -477,7 +477,7 @@ public sealed class ShapeHistoryTests
 
     public sealed record WithStatus(int Cents, Second Status = Second.Paid);
 
-    public sealed record With<T>(int Cents, T Status);
+    public sealed record With<T>(int Cents, T Status = default!);
 
     public sealed record Euros(decimal Amount);
 

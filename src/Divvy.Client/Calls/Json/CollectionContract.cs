@@ -35,6 +35,17 @@ internal static class CollectionContract
             info.OnDeserialized += Reverse;
     }
 
+    /// <summary>A scalar can also be an empty collection, as the <c>JValue</c> of Newtonsoft.Json is.</summary>
+    public static void RejectScalar(object collection)
+    {
+        if (collection is IConvertible)
+        {
+            throw new JsonException(
+                $"{TypeNames.Of(collection.GetType())} is written as its elements, so its value would be lost. Use"
+                + " JsonNode, or plain classes.");
+        }
+    }
+
     /// <summary>A query, or the keys of a dictionary, is read as a list, never as its own type.</summary>
     public static bool IsReadAsList(Type type) => TypeLayout.IsFramework(type) && !type.IsArray
         && type.IsAssignableTo(typeof(IEnumerable)) && (!type.IsPublic || Is(type, typeof(IOrderedEnumerable<>)));

@@ -17,14 +17,28 @@ internal static class NodeConverter
         : type == typeof(JsonArray) ? Create<JsonArray>(options)
         : null;
 
-    /// <summary>Does the same for a member that is declared as <see cref="JsonObject"/>.</summary>
+    /// <summary>Reads a member with the options of its initializer, as a dictionary gets its comparer.</summary>
     public static void Apply(JsonPropertyInfo property)
     {
-        if (property.PropertyType != typeof(JsonObject)
-            || property is not { Set: { } set, IsExtensionData: false, CustomConverter: null })
+        if (!property.PropertyType.IsAssignableTo(typeof(JsonNode))
+            || property is not { Get: { } get, Set: { } set, IsExtensionData: false, CustomConverter: null })
             return;
-        property.Set = (owner, value) =>
-            set(owner, value is JsonObject read ? JsonNode.Parse(read.ToJsonString()) : null);
+        property.Set = (owner, value) => set(owner, Like(get(owner) as JsonNode, value as JsonNode));
+        property.Get = owner => NoteIfIgnoresCase(get(owner) as JsonNode);
+    }
+
+    private static bool IgnoresCase(JsonNode? node) => node?.Options?.PropertyNameCaseInsensitive == true;
+
+    private static JsonNode? Like(JsonNode? initial, JsonNode? read) =>
+        read is null || IgnoresCase(initial) == IgnoresCase(read)
+            ? read
+            : JsonNode.Parse(read.ToJsonString(), initial?.Options);
+
+    private static JsonNode? NoteIfIgnoresCase(JsonNode? node)
+    {
+        if (IgnoresCase(node))
+            InexactWrite.Note();
+        return node;
     }
 
     private static JsonTypeInfo<T> Create<T>(JsonSerializerOptions options)
@@ -38,6 +52,6 @@ internal static class NodeConverter
             JsonNode.Parse(ref reader) as T ?? throw new JsonException();
 
         public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) =>
-            value.WriteTo(writer, options);
+            NoteIfIgnoresCase(value)!.WriteTo(writer, options);
     }
 }

@@ -129,11 +129,18 @@ internal sealed class ObjectContract(JsonTypeInfo info, JsonSerializerOptions pl
         {
             if ((property.Get is not null || property.Set is not null)
                 && TypeLayout.FieldOf(property.AttributeProvider) is { } field
-                && (property.CustomConverter is null || IsRead(property) || property.PropertyType == field.FieldType)
+                && (IsRead(property) || Returns(property, field))
                 && uncovered.RemoveAll(field.HasSameMetadataDefinitionAs) > 0)
                 fields[property] = field;
         }
     }
+
+    /// <summary>A getter that widens a number has no code for that, and still returns another value.</summary>
+    private static bool Returns(JsonPropertyInfo property, FieldInfo field) => property.PropertyType == field.FieldType
+        || (property.CustomConverter is null && (!field.FieldType.IsValueType || AreAlike(property, field)));
+
+    private static bool AreAlike(JsonPropertyInfo property, FieldInfo field) =>
+        Type.GetTypeCode(property.PropertyType) == Type.GetTypeCode(field.FieldType);
 
     /// <summary>A generated contract creates a struct without a constructor, from its init-only properties.</summary>
     private bool CanBindConstructor() => info.ConstructorAttributeProvider is ConstructorInfo constructor
@@ -241,6 +248,13 @@ internal sealed class ObjectContract(JsonTypeInfo info, JsonSerializerOptions pl
             property.Set = (owner, value) => field.SetValue(owner, value ?? field.GetValue(owner));
         else if (field.FieldType == typeof(object))
             property.ShouldSerialize = (_, value) => value?.GetType() != typeof(object);
+        // The member stays in the JSON, because stored shapes have it.
+        if (TypeLayout.IsCachedHash(field))
+        {
+            property.Get = _ => field.FieldType == typeof(int) ? 0 : null;
+            property.Set = static (_, _) => { };
+        }
+
         info.Properties.Add(property);
         fields[property] = field;
         uncovered.Remove(field);

@@ -137,11 +137,41 @@ internal sealed class PartMatcher
             return;
         var stored = former.Flatten().Skip(1).Where(part => part.Shape.Members?.IsChangedByCopying == true)
             .ToLookup(part => (part.Shape.Info.Type, part.Identifier ?? part.Signature));
+        var replaced = FindReplaced(root, former).ToDictionary();
+        var refilled = replaced.Values.Select(part => part.Place).ToHashSet();
         foreach (var same in written.GroupBy(part => (part.Shape!.Info.Type, part.Identifier ?? part.Signature)))
         {
-            if (same.ToList() is [var copy] && stored[same.Key].ToList() is [var original]
-                && !traced.ContainsKey(copy) && !taken.Contains(original.Place) && CanBeFollowed(copy))
-                Trace(copy, original);
+            if (same.ToList() is not [var copy] || stored[same.Key].ToList() is not [var original]
+                || traced.ContainsKey(copy) || taken.Contains(original.Place) || !CanBeFollowed(copy))
+                continue;
+            var inPlace = replaced.GetValueOrDefault(copy);
+            // Two changes in place can have the same result as a move.
+            if (copy.Identifier is null && inPlace?.Place != original.Place
+                && (inPlace is not null || refilled.Contains(original.Place)))
+                ThrowIfAnyHasUnknownMember(original, inPlace);
+            Trace(copy, original);
+        }
+    }
+
+    /// <summary>The members and entries of dictionaries, each with what was stored in its place.</summary>
+    private static IEnumerable<(WrittenPart Part, StoredPart Former)> FindReplaced(WrittenPart owner, StoredPart former)
+    {
+        if (owner.Json.ValueKind != JsonValueKind.Object)
+            return [];
+        var stored = former.PartsByName();
+        return from part in owner.Parts
+               let before = stored.GetValueOrDefault(part.Name)
+               where before is not null && before.Shape.Info.Type == part.Shape?.Info.Type
+               from pair in FindReplaced(part, before).Prepend((part, before))
+               select pair;
+    }
+
+    private static void ThrowIfAnyHasUnknownMember(params StoredPart?[] parts)
+    {
+        foreach (var part in parts)
+        {
+            if (part?.Shape.FindUnknownMember(part.Json) is { } member)
+                throw Ambiguous(part, member);
         }
     }
 

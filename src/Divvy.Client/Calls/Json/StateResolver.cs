@@ -56,6 +56,8 @@ internal sealed class StateResolver(JsonSerializerOptions plain) : IJsonTypeInfo
             {
                 if (info.Kind == JsonTypeInfoKind.Object && TypeLayout.WrappedIn(info) is null)
                     new ObjectContract(info, plain) { IsForExport = true }.Apply();
+                else if (info.Kind == JsonTypeInfoKind.Enumerable && !TypeLayout.IsFramework(info.Type))
+                    info.OnSerializing += CollectionContract.RejectScalar;
             }),
         };
         extended.MakeReadOnly();

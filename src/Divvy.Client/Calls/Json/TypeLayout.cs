@@ -110,6 +110,21 @@ internal static class TypeLayout
         && !(MethodCode.Of(setter) is [{ Argument: 0 }, { Argument: 1 }, { Name: "stfld" } store, { Name: "ret" }]
             && store.Member?.Equals(FieldOf(member)) == true);
 
+    /// <summary>Whether a property has a setter, but no field of its own.</summary>
+    public static bool SetsOtherMembers(ICustomAttributeProvider? member) =>
+        member is PropertyInfo property && HasCustomSetter(property)
+        && (FieldOf(property) is { } returned
+            ? returned.IsPublic
+            : !Fields(property.DeclaringType!).Any(field => IsNamedLike(field, property)));
+
+    /// <summary>Whether a field keeps the result of its type's <c>GetHashCode</c>, which differs between processes.
+    /// </summary>
+    public static bool IsCachedHash(FieldInfo field) =>
+        !field.IsPublic && (field.FieldType == typeof(int) || field.FieldType == typeof(int?))
+        && field.DeclaringType!.GetMethod(nameof(GetHashCode), Declared, Type.EmptyTypes) is { } hash
+        && MethodCode.Of(hash)
+            .Any(one => one.Name is "stfld" && one.Member?.HasSameMetadataDefinitionAs(field) == true);
+
     public static bool IsLazy(FieldInfo field) =>
         field.FieldType.IsGenericType && field.FieldType.GetGenericTypeDefinition() == typeof(Lazy<>);
 

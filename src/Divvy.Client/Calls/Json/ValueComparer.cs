@@ -125,7 +125,8 @@ internal sealed class ValueComparer(JsonSerializerOptions options)
 
     private static string? Verdict(bool isSame) => isSame ? null : "";
 
-    private static bool IsCache(FieldInfo field) => TypeLayout.IsLazy(field) && !TypeLayout.MayHoldArguments(field);
+    private static bool IsCache(FieldInfo field) =>
+        TypeLayout.IsCachedHash(field) || (TypeLayout.IsLazy(field) && !TypeLayout.MayHoldArguments(field));
 
     private static object? ValueOf(FieldInfo field, object owner)
     {

@@ -1,5 +1,6 @@
 using Divvy.Client.Calls;
 using Divvy.Client.Shapes;
+using Divvy.Core.Keys;
 using Divvy.StorageFormats.Shapes;
 
 namespace Divvy.Client.Storage;
@@ -11,12 +12,14 @@ internal sealed class NamespaceShapes
     private readonly ShardStoreOptions options;
     private readonly List<Func<IEnumerable<StoredPlace>>> declarations = [];
     private readonly Lazy<BuildShapes> build;
+    private readonly Lazy<ulong> buildHash;
     private volatile Admission? admission;
 
     public NamespaceShapes(ShardStoreOptions options)
     {
         this.options = options;
         build = new(Describe);
+        buildHash = new(() => KeyHash.Of(ShapeRecord.FingerprintOf(Build)));
         CallSerializer = options.Serializer;
     }
 
@@ -32,6 +35,9 @@ internal sealed class NamespaceShapes
 
     /// <summary>What the build stores. Its first use describes all types.</summary>
     public ShapeSet Build => build.Value.Set;
+
+    /// <summary>Names the build in a value whose types are not checked at the start.</summary>
+    public ulong BuildHash => buildHash.Value;
 
     /// <summary>The last record that has admitted this instance; null: none has, or it was rejected since.</summary>
     public ShapeRecord? Record => admission is { IsRevoked: false } current ? current.Record : null;
@@ -53,6 +59,21 @@ internal sealed class NamespaceShapes
 
     /// <inheritdoc cref="BuildShapes.Find"/>
     public StoredPlace? Find(PlaceKind kind, string owner, string name = "") => build.Value.Find(kind, owner, name);
+
+    /// <summary>Whether this build would misread what another has written in a place. False also if that build is not
+    /// recorded.</summary>
+    /// <param name="writer">The other's <see cref="BuildHash"/>.</param>
+    /// <param name="place">The place's identifier.</param>
+    public bool Misreads(ulong writer, string place)
+    {
+        if (writer == BuildHash || Record is not { } record)
+            return false;
+        var index = record.Versions.ToList().FindIndex(version => KeyHash.Of(version.Fingerprint) == writer);
+        if (index < 0)
+            return false;
+        var versions = record.Unfold();
+        return CallerCheck.FindConflicts(versions[index], record, versions).ContainsKey(place);
+    }
 
     /// <summary>Reads the record again if another instance has stated a later revision. If that fails, the known one
     /// stays in use, which can reject a newer version's value but does not misread it.</summary>

@@ -210,6 +210,7 @@ public sealed class TimerTests
 
         world.Clock.Advance(2 * Hour);
         await world.EnteredAsync("quick", 40);
+        await world.EnteredAsync("slow");
 
         world.Script.RunsOf("slow").ShouldBe(1);
         held.SetResult();

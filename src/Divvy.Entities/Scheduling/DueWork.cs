@@ -16,8 +16,10 @@ internal sealed partial class DueWork(EntityContext context, OpenShard shard, Tu
     /// <summary>One message covers all work of the shard.</summary>
     private readonly LogThrottle delayLog = new();
 
+    /// <param name="value">The value.</param>
+    /// <param name="tryPostpone">Gets the due time of a timer. True: it is queued again, for that time.</param>
     /// <exception cref="ShardStoreException">The store has failed, or the shard has left.</exception>
-    public async Task<long?> RunAsync(StateKey value)
+    public async Task<long?> RunAsync(StateKey value, Func<long, bool>? tryPostpone = null)
     {
         var hold = shard.Loader?.Take([value.Key]);
         try
@@ -28,6 +30,8 @@ internal sealed partial class DueWork(EntityContext context, OpenShard shard, Tu
             if (kind == ValueKind.Outbox)
                 return await DeliverAsync(own, value).ConfigureAwait(false);
             if (Read(value) is not { } stored || stored.DueMs is not { } dueMs)
+                return null;
+            if (kind == ValueKind.Timer && tryPostpone?.Invoke(dueMs) == true)
                 return null;
             if (dueMs > context.NowMs)
                 return dueMs;

@@ -183,8 +183,22 @@ internal sealed partial class Scheduler(
     private Task<long?> BeginAsync(WakeQueue queue, StateKey value)
     {
         if (queue == queues.Timers)
-            return context.Timers.RunAsync(() => work.RunAsync(value));
+            return context.Timers.RunAsync(() => work.RunAsync(value, TryPostpone));
         return queue == queues.Messages ? work.RunAsync(value) : work.RunEffectAsync(value, TryPass);
+
+        bool TryPostpone(long dueMs)
+        {
+            lock (gate)
+            {
+                var nowMs = context.NowMs;
+                var rankMs = DueTimes.RankOf(dueMs, nowMs);
+                if (dueMs <= nowMs && !queue.IsOutOfOrder(value, rankMs))
+                    return false;
+                if (dueMs <= WindowEndMs)
+                    queue.Add(value, rankMs);
+                return true;
+            }
+        }
 
         bool TryPass(bool isHandler, long dueMs)
         {
@@ -213,7 +227,10 @@ internal sealed partial class Scheduler(
 
         lock (gate)
         {
-            if (againMs <= WindowEndMs)
+            // A timer that could not fire is still due, so the later ones of its entity wait for it.
+            if (againMs <= WindowEndMs && ValueKinds.Of(value.Name) == ValueKind.Timer)
+                queue.AddFirst(value, againMs.Value);
+            else if (againMs <= WindowEndMs)
                 queue.Add(value, DueTimes.RankOf(againMs.Value, context.NowMs));
             queue.End(value);
         }

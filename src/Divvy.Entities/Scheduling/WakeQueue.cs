@@ -11,7 +11,10 @@ internal sealed class WakeQueue(int maxRunning, int maxInGroup, Func<StateKey, s
 {
     private readonly Dictionary<StateKey, long> due = [];
     private readonly PriorityQueue<StateKey, (long DueMs, long Order)> order = new();
-    private readonly HashSet<StateKey> running = [];
+
+    /// <summary>With the time for which it was taken.</summary>
+    private readonly Dictionary<StateKey, long> running = [];
+
     private readonly Dictionary<string, Group> groups = [];
     private long added;
 
@@ -28,7 +31,7 @@ internal sealed class WakeQueue(int maxRunning, int maxInGroup, Func<StateKey, s
     public long NextMs => HasFreePlace ? EarliestMs : long.MaxValue;
 
     /// <summary>Whether the work is waiting or running.</summary>
-    public bool Contains(StateKey work) => due.ContainsKey(work) || running.Contains(work);
+    public bool Contains(StateKey work) => due.ContainsKey(work) || running.ContainsKey(work);
 
     /// <summary>The earlier of two times counts. Work that finds itself early adds itself again.</summary>
     public void Add(StateKey work, long dueMs)
@@ -36,7 +39,7 @@ internal sealed class WakeQueue(int maxRunning, int maxInGroup, Func<StateKey, s
         if (due.TryGetValue(work, out var known) && known <= dueMs)
             return;
         due[work] = dueMs;
-        if (!running.Contains(work))
+        if (!running.ContainsKey(work))
             order.Enqueue(work, (dueMs, added++));
     }
 
@@ -48,19 +51,32 @@ internal sealed class WakeQueue(int maxRunning, int maxInGroup, Func<StateKey, s
                 continue;
             var name = groupOf(work);
             var group = groups.GetValueOrDefault(name) ?? (groups[name] = new());
-            if (group.Running == maxInGroup)
+            if (group.Running == maxInGroup || (group.First is { } first && first != work))
             {
                 (group.Held ??= new()).Enqueue(work, at);
                 continue;
             }
 
             group.Running++;
-            running.Add(work);
+            group.First = null;
+            running[work] = at.DueMs;
             return due.Remove(work);
         }
 
         work = default;
         return false;
+    }
+
+    /// <summary>Whether running work was taken too early: it is due later than it was queued, or other work of its
+    /// group is due before it.</summary>
+    public bool IsOutOfOrder(StateKey work, long dueMs) => dueMs > running[work]
+        || (groups[groupOf(work)].Held is { } held && held.TryPeek(out _, out var next) && next.DueMs < dueMs);
+
+    /// <summary>Adds running work again, and starts nothing else of its group before it.</summary>
+    public void AddFirst(StateKey work, long dueMs)
+    {
+        groups[groupOf(work)].First = work;
+        Add(work, dueMs);
     }
 
     public void End(StateKey work)
@@ -78,16 +94,18 @@ internal sealed class WakeQueue(int maxRunning, int maxInGroup, Func<StateKey, s
             break;
         }
 
-        if (--group.Running == 0 && group.Held is not { Count: > 0 })
+        if (--group.Running == 0 && group is { First: null, Held: null or { Count: 0 } })
             groups.Remove(name);
     }
 
     private bool IsWaiting(StateKey work, long atMs) =>
-        due.TryGetValue(work, out var dueMs) && dueMs == atMs && !running.Contains(work);
+        due.TryGetValue(work, out var dueMs) && dueMs == atMs && !running.ContainsKey(work);
 
     private sealed class Group
     {
         public int Running { get; set; }
+
+        public StateKey? First { get; set; }
 
         public PriorityQueue<StateKey, (long DueMs, long Order)>? Held { get; set; }
     }

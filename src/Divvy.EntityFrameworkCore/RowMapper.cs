@@ -105,7 +105,9 @@ internal sealed class RowMapper<TState, TRow>(
 
         if (one.WasDeleted)
             SoftDeletion.Undo(context.Entry(existing), context.Entry(rows.Create(id)));
-        ChildRows.Update(context.Entry(existing), probe, () => update(existing, one.Change.State));
+        ChildRows.Update(context.Entry(existing), probe, () => rows.KeepKey(existing, Update));
+
+        void Update() => update(existing, one.Change.State);
     }
 
     /// <summary>The existing rows that have got a new state, and all objects that came from the database.</summary>

@@ -91,6 +91,16 @@ internal sealed class RowSet<TRow>
 
     public void SetKey(TRow row, object id) => context.Entry(row).Property(key).CurrentValue = id;
 
+    /// <summary>Runs the mapping of a tracked row, and undoes its change of the key before the context sees it.
+    /// </summary>
+    public void KeepKey(TRow row, Action map)
+    {
+        var field = key.FieldInfo;
+        var id = field?.GetValue(row);
+        map();
+        field?.SetValue(row, id);
+    }
+
     /// <summary>Loads what the mapping would load lazily. Unlike an include, that follows the query filters.</summary>
     private async Task LoadLazyAsync(TRow row, CancellationToken cancellationToken)
     {

@@ -104,7 +104,7 @@ internal sealed class PostgreSqlEngine : IStateEngine, ISelectiveEngine, IMonito
         {
             throw new ShardStoreException(
                 ShardStoreFailure.Refused,
-                "PostgreSQL lacks the index entries_work: see docs/guides/postgresql.md#upgrading.");
+                "PostgreSQL lacks the index entries_work: see docs/operate/upgrades.md#from-schema-1.");
         }
 
         return await ReadPageAsync(sql.FindWork, claim, from, cancellationToken).ConfigureAwait(false);

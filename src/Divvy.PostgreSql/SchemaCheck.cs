@@ -16,11 +16,15 @@ internal sealed class SchemaCheck(Statements sql, NpgsqlConnection connection)
         var found = await connection.QueryAsync(
             """
             SELECT EXISTS (SELECT FROM pg_catalog.pg_class WHERE relnamespace = n.oid AND relname = 'migrations'),
-                EXISTS (SELECT FROM pg_catalog.pg_proc WHERE pronamespace = n.oid AND proname = 'claim_range')
+                EXISTS (SELECT FROM pg_catalog.pg_proc WHERE pronamespace = n.oid AND proname = 'claim_range'),
+                EXISTS (SELECT FROM pg_catalog.pg_proc WHERE pronamespace = n.oid AND proname = 'claim_range'
+                    AND strpos(prosrc, $2 || '.') = 0)
             FROM pg_catalog.pg_namespace n WHERE nspname = $1
             """,
-            row => (HasTables: row.GetBoolean(0), HasFunctions: row.GetBoolean(1)),
-            Of(sql.Name)).ConfigureAwait(false);
+            row => (HasTables: row.GetBoolean(0), HasFunctions: row.GetBoolean(1), IsRenamed: row.GetBoolean(2)),
+            Of(sql.Name), Of(sql.Schema)).ConfigureAwait(false);
+        if (found is [{ IsRenamed: true }])
+            Reject(SchemaFacts.Renamed);
         if (found is [{ HasTables: false, HasFunctions: true }])
             Reject(SchemaFacts.Incomplete("the table 'migrations'"));
         if (found is not [{ HasTables: true }])

@@ -9,6 +9,10 @@ namespace Divvy.PostgreSql;
 /// <param name="Objects">The names of the indexes and triggers.</param>
 internal sealed record SchemaFacts(long Version, IReadOnlyList<string> KeyedTables, IReadOnlyList<string> Objects)
 {
+    public const string Renamed =
+        "The store's schema in PostgreSQL has been renamed, but its functions still use the tables under its former"
+        + " name. Give it that name again.";
+
     private const string Guide = "See 'A rejected database' in docs/operate/backup.md.";
 
     private static readonly (int Since, string Table)[] keys =

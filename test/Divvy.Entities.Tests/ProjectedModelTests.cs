@@ -48,6 +48,23 @@ public sealed class ProjectedModelTests : IDisposable
     }
 
     [Fact]
+    public async Task Key_ThatTheMappingOverwrites_StaysThatOfTheEntity()
+    {
+        await using var target = await StartAsync<Parent>(
+            _ => { },
+            (row, notes) =>
+            {
+                row.Id = "of the state";
+                row.Lines = [.. notes.Select(note => new Line { Text = note })];
+            });
+        await target.ApplyAsync("a=x");
+
+        await target.ApplyAsync("a=y");
+
+        (await AskAsync("SELECT group_concat(ParentId || Text) FROM Line")).ShouldBe("ay");
+    }
+
+    [Fact]
     public async Task Grandchildren_OfAnOptionalRelationship_AreReplacedWithTheirParents()
     {
         await using var target = await StartAsync<Folder>(
@@ -208,7 +225,7 @@ public sealed class ProjectedModelTests : IDisposable
 
     public sealed class Parent
     {
-        public required string Id { get; init; }
+        public required string Id { get; set; }
 
         public List<Line> Lines { get; set; } = [];
 

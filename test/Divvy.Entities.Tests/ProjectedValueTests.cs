@@ -158,6 +158,61 @@ public sealed class ProjectedValueTests(Postgres postgres) : IClassFixture<Postg
     }
 
     [InstalledFact("initdb")]
+    public async Task TimesInAComposite_WithoutAZone_AreInUtc()
+    {
+        await postgres.AskAsync("""
+            CREATE TYPE visit AS (began timestamp, breaks timestamp[], note text);
+            CREATE TABLE visited (id text PRIMARY KEY, last visit)
+            """);
+        var time = new DateTimeOffset(2027, 1, 4, 10, 0, 0, TimeSpan.FromHours(2));
+        await using var target = TargetOf("visited", _ => new { Last = new { Began = time, Breaks = new[] { time }, Note = time } });
+
+        await target.ApplyAsync("a=");
+
+        (await postgres.AskAsync("SELECT (last).began, (last).breaks[1], (last).note FROM visited"))
+            .ShouldBe("2027-01-04 08:00:00|2027-01-04 08:00:00|2027-01-04T10:00:00+02:00");
+    }
+
+    [InstalledFact("initdb")]
+    public async Task Column_ThatIsWidenedMeanwhile_GetsTheWholeValue()
+    {
+        await postgres.AskAsync("CREATE TABLE widened (id text PRIMARY KEY, total real, huge numeric)");
+        await using var target = TargetOf("widened", _ => new { Total = 1234567.89m, Huge = System.Numerics.BigInteger.Pow(10, 30) });
+        await target.ApplyAsync("a=");
+        await postgres.AskAsync("ALTER TABLE widened ALTER total TYPE numeric");
+
+        (await Should.ThrowAsync<Exception>(() => target.ApplyAsync("b="))).Message.ShouldContain("has another type now");
+        await target.ApplyAsync("b=");
+
+        (await postgres.AskAsync("SELECT total, huge FROM widened WHERE id = 'b'")).ShouldBe($"1234567.89|1{new string('0', 30)}");
+    }
+
+    [InstalledFact("initdb")]
+    public async Task Scalar_ThatIsAnEmptyCollection_IsRejected()
+    {
+        await postgres.AskAsync("CREATE TABLE parsed (id text PRIMARY KEY, data jsonb)");
+        await using var target = TargetOf("parsed", _ => new { Data = Newtonsoft.Json.Linq.JObject.Parse("{a:1}") });
+
+        (await Should.ThrowAsync<Exception>(() => target.ApplyAsync("a="))).ToString().ShouldContain("JValue is written as its elements");
+    }
+
+    [InstalledFact("initdb")]
+    public async Task Bytes_InACompositeOrAnArray_KeepTheirValues()
+    {
+        await postgres.AskAsync("""
+            CREATE TYPE blobs AS (held bytea, listed bytea);
+            CREATE TABLE blobbed (id text PRIMARY KEY, pair blobs, many bytea[])
+            """);
+        List<byte> bytes = [1, 2];
+        var pair = new { Held = new ReadOnlyMemory<byte>([1, 2]), Listed = bytes };
+        await using var target = TargetOf("blobbed", _ => new { Pair = pair, Many = new[] { bytes } });
+
+        await target.ApplyAsync("a=");
+
+        (await postgres.AskAsync("SELECT encode((pair).held || (pair).listed || many[1], 'hex') FROM blobbed")).ShouldBe("010201020102");
+    }
+
+    [InstalledFact("initdb")]
     public async Task PublicFields_AndListsOfBytes_KeepTheirValues()
     {
         await postgres.AskAsync("CREATE TABLE fielded (id text PRIMARY KEY, bytes bytea, count int)");

@@ -134,7 +134,7 @@ public sealed partial class MigrationTests(Postgres postgres) : IClassFixture<Po
         await FillAsync(17000);
         await StartAsync(postgres.Connection);
 
-        var guide = await File.ReadAllTextAsync(Path.Combine(Checkout.Root, "docs/guides/postgresql.md"));
+        var guide = await File.ReadAllTextAsync(Path.Combine(Checkout.Root, "docs/operate/upgrades.md"));
         await schema.AskAsync(Statement().Match(guide).Value);
 
         await Eventually.HoldsAsync(schema.ShouldBeCurrentAsync);

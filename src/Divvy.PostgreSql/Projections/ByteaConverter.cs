@@ -10,5 +10,17 @@ internal sealed class ByteaConverter : JsonConverter<byte[]>
         throw new NotSupportedException("Rows are only written.");
 
     public override void Write(Utf8JsonWriter writer, byte[] value, JsonSerializerOptions options) =>
-        writer.WriteStringValue($"\\x{Convert.ToHexString(value)}");
+        writer.WriteStringValue(TextOf(value));
+
+    public static string TextOf(ReadOnlySpan<byte> bytes) => $"\\x{Convert.ToHexString(bytes)}";
+
+    internal sealed class OfMemory : JsonConverter<ReadOnlyMemory<byte>>
+    {
+        public override ReadOnlyMemory<byte> Read(
+            ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            throw new NotSupportedException("Rows are only written.");
+
+        public override void Write(Utf8JsonWriter writer, ReadOnlyMemory<byte> value, JsonSerializerOptions options) =>
+            writer.WriteStringValue(TextOf(value.Span));
+    }
 }

@@ -89,7 +89,8 @@ internal sealed class ColumnValues(RowShape shape, NpgsqlParameterCollection par
     {
         var items = list.Cast<object?>().ToList();
         var isNested = column.Element is not ("json" or "jsonb")
-            && items.Exists(item => item is IEnumerable and not (string or byte[] or IDictionary));
+            && items.Exists(item => item is IEnumerable and not (string or byte[] or IDictionary))
+            && !(column.Element is "bytea" && items.Exists(item => item is IEnumerable<byte>));
         if (isNested)
             return $"ARRAY[{string.Join(", ", items.Select(item => Add(item, column)))}]";
         var converted = items.ConvertAll(item => item is null ? default : Convert(item, column.Element));

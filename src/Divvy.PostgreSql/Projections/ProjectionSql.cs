@@ -51,6 +51,21 @@ internal sealed class ProjectionSql
 
     public NpgsqlBatchCommand RaiseVersions(ProjectedRow[] rows) => CommandOf(rows, _ => VersionSql.Raise);
 
+    /// <summary>Fails if a column has another type by now. PostgreSQL would silently cast a value of the former one.
+    /// </summary>
+    public NpgsqlBatchCommand CheckColumns()
+    {
+        var command = new NpgsqlBatchCommand("""
+            SELECT ('The column ' || attname || ' has another type now, so the write is repeated.')::int
+            FROM pg_attribute JOIN unnest($2::text[], $3::text[]) AS known (name, type) ON attname = name
+            WHERE attrelid = $1::regclass AND format_type(atttypid, atttypmod) <> type
+            """);
+        command.Parameters.Add(Parameter(Key.Table));
+        command.Parameters.Add(Parameter(mapped.Select(one => one.Column.Name).ToArray()));
+        command.Parameters.Add(Parameter(mapped.Select(one => one.Column.DeclaredType).ToArray()));
+        return command;
+    }
+
     /// <summary>Deletes rows first, which frees their unique values.</summary>
     public IEnumerable<NpgsqlBatchCommand> WriteRows(ProjectedRow[] rows)
     {

@@ -36,10 +36,13 @@ internal sealed class RowShape
             NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals,
             // A private field can refer to the object's parent.
             ReferenceHandler = ReferenceHandler.IgnoreCycles,
-            Converters = { new JsonStringEnumConverter(), new ByteaConverter() },
+            Converters = { new JsonStringEnumConverter(), new ByteaConverter(), new BigIntegerConverter() },
             InferClosedTypePolymorphism = (store as JsonCallSerializer)?.Options.InferClosedTypePolymorphism == true,
         };
-        var intervals = new JsonSerializerOptions(plain) { Converters = { new IntervalConverter() } };
+        var intervals = new JsonSerializerOptions(plain)
+        {
+            Converters = { new IntervalConverter(), new ByteaConverter.OfMemory() },
+        };
         var converters = (store as JsonCallSerializer)?.Options.Converters ?? [];
         foreach (var converter in converters.Where(one => !scalars.Any(one.CanConvert)))
         {
@@ -75,6 +78,10 @@ internal sealed class RowShape
     /// such as <c>jsonb</c>, keeps its members as they are.</summary>
     private static void AddSpellings(JsonNode? node, string path, TableColumn column)
     {
+        if (column.Timestamps.Contains(path))
+            MoveToUtc(node);
+        if (column.Byteas.Contains(path))
+            JoinBytes(node);
         if (!column.Composites.Contains(path))
             return;
         foreach (var element in node as JsonArray ?? [])
@@ -87,8 +94,36 @@ internal sealed class RowShape
             members.TryAdd(JsonNamingPolicy.SnakeCaseLower.ConvertName(name), value?.DeepClone());
         }
 
-        foreach (var (name, value) in members)
+        foreach (var (name, value) in members.ToList())
             AddSpellings(value, $"{path}/{name}", column);
+    }
+
+    /// <summary>PostgreSQL ignores the offset of a time for a field without a zone.</summary>
+    private static void MoveToUtc(JsonNode? node)
+    {
+        foreach (var element in (node as JsonArray)?.ToList() ?? [])
+            MoveToUtc(element);
+        if (node is JsonValue text && text.TryGetValue(out DateTime time) && time.Kind == DateTimeKind.Local)
+            Replace(node, JsonValue.Create(text.GetValue<DateTimeOffset>().UtcDateTime));
+    }
+
+    /// <summary>PostgreSQL would store the text of a list of bytes.</summary>
+    private static void JoinBytes(JsonNode? node)
+    {
+        if (node is not JsonArray list)
+            return;
+        if (list.Count > 0 && list.All(element => element?.GetValueKind() == JsonValueKind.Number))
+            Replace(list, ByteaConverter.TextOf([.. list.Select(element => (byte)element!)]));
+        else
+            list.ToList().ForEach(JoinBytes);
+    }
+
+    private static void Replace(JsonNode node, JsonNode replacement)
+    {
+        if (node.Parent is JsonArray list)
+            list[node.GetElementIndex()] = replacement;
+        else
+            node.Parent?[node.GetPropertyName()] = replacement;
     }
 
     private object? ValueOf(object row, JsonPropertyInfo property)

@@ -16,7 +16,8 @@ internal sealed class RowWriter(
         var rows = sql.Key.IsExactText ? batch : await KeepOwnRowsAsync(batch).ConfigureAwait(false);
         try
         {
-            await RunAsync([sql.RaiseVersions(batch), .. sql.WriteRows(rows)]).ConfigureAwait(false);
+            await RunAsync([sql.RaiseVersions(batch), .. sql.WriteRows(rows), sql.CheckColumns()])
+                .ConfigureAwait(false);
         }
         catch (PostgresException failure) when (failure.SqlState == PostgresErrorCodes.UniqueViolation)
         {

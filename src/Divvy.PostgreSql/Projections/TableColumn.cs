@@ -21,19 +21,23 @@ internal sealed record TableColumn
             EXISTS (SELECT FROM pg_constraint WHERE confrelid = c.oid AND a.attnum = ANY (confkey)),
             t.typname IN ('text', 'varchar')
                 AND EXISTS (SELECT FROM pg_collation WHERE oid = a.attcollation AND collisdeterministic),
-            ARRAY(
-                WITH RECURSIVE fields AS (
-                    SELECT ''::text COLLATE "C" AS path, t.oid
-                    UNION ALL
-                    SELECT concat_ws('/', path, f.attname),
-                        coalesce(f.atttypid, CASE p.typtype WHEN 'd' THEN p.typbasetype ELSE p.typelem END)
-                    FROM fields JOIN pg_type AS p USING (oid)
-                    LEFT JOIN pg_attribute AS f ON f.attrelid = p.typrelid AND f.attnum > 0 AND NOT f.attisdropped
-                    WHERE p.typtype IN ('c', 'd') OR p.typcategory = 'A')
-                SELECT path FROM fields JOIN pg_type AS p USING (oid) WHERE p.typtype = 'c')
+            coalesce(composites, '{}'), coalesce(timestamps, '{}'), coalesce(byteas, '{}')
         FROM types JOIN pg_type AS t ON t.oid = types.oid AND t.typtype <> 'd' AND t.typcategory <> 'A'
         JOIN pg_class AS c ON c.oid = $1::regclass JOIN pg_namespace AS n ON n.oid = c.relnamespace
         JOIN pg_attribute AS a ON a.attrelid = c.oid AND a.attnum = types.attnum
+        CROSS JOIN LATERAL (
+            WITH RECURSIVE fields AS (
+                SELECT ''::text COLLATE "C" AS path, t.oid
+                UNION ALL
+                SELECT concat_ws('/', path, f.attname),
+                    coalesce(f.atttypid, CASE p.typtype WHEN 'd' THEN p.typbasetype ELSE p.typelem END)
+                FROM fields JOIN pg_type AS p USING (oid)
+                LEFT JOIN pg_attribute AS f ON f.attrelid = p.typrelid AND f.attnum > 0 AND NOT f.attisdropped
+                WHERE p.typtype IN ('c', 'd') OR p.typcategory = 'A')
+            SELECT array_agg(path) FILTER (WHERE p.typtype = 'c') AS composites,
+                array_agg(path) FILTER (WHERE p.typname = 'timestamp') AS timestamps,
+                array_agg(path) FILTER (WHERE p.typname = 'bytea') AS byteas
+            FROM fields JOIN pg_type AS p USING (oid)) AS parts
         ORDER BY a.attnum
         """;
 
@@ -59,6 +63,12 @@ internal sealed record TableColumn
 
     /// <summary>The paths of the composite values in it, such as <c>/address/place</c>. Its own is empty.</summary>
     public string[] Composites { get; init; } = [];
+
+    /// <summary>The paths of its fields that hold times without a zone.</summary>
+    public string[] Timestamps { get; init; } = [];
+
+    /// <summary>The paths of its fields that hold bytes.</summary>
+    public string[] Byteas { get; init; } = [];
 
     public bool IsRequired { get; init; }
 
@@ -98,5 +108,7 @@ internal sealed record TableColumn
         IsReferenced = row.GetBoolean(10),
         IsExactText = row.GetBoolean(11),
         Composites = row.GetFieldValue<string[]>(12),
+        Timestamps = row.GetFieldValue<string[]>(13),
+        Byteas = row.GetFieldValue<string[]>(14),
     };
 }

@@ -50,6 +50,24 @@ public sealed class ContextTests
         (await world.Shelf("a").NotesAsync()).ShouldBe(["acme/ann", "other/ann"]);
     }
 
+    [Theory]
+    [InlineData("client_id")]
+    [InlineData("oid")]
+    public async Task IdempotencyKey_OfAnotherCallerWithoutAUser_IsRejected(string claim)
+    {
+        await using var world = await World.StartAsync(1);
+        await NoteAsync("shop");
+        await NoteAsync("shop");
+
+        (await Should.ThrowAsync<EntityException>(NoteAsync("bank"))).Failure.ShouldBe(EntityFailure.KeyReused);
+
+        (await world.Shelf("a").NotesAsync()).ShouldHaveSingleItem();
+
+        Task NoteAsync(string caller) => world.ClientFor("a")
+            .For(new ClaimsPrincipal(new ClaimsIdentity([new(claim, caller), new("jti", $"{Guid.NewGuid()}")], "test")))
+            .Get<Shelf>("a").WithIdempotencyKey("once").NoteContextAsync();
+    }
+
     [Fact]
     public async Task Context_OfARequest_ComesFromItsLoginAlone_AndAFilterCanDenyIt()
     {
@@ -104,6 +122,8 @@ public sealed class ContextTests
 
         Should.Throw<InvalidOperationException>(() => client.Get<Shelf>("a").ToEventStream()).Message.ShouldContain("no filter would check");
         await Should.ThrowAsync<InvalidOperationException>(client.ListPageAsync<Shelf>());
+        Should.Throw<InvalidOperationException>(() => client.CreateBatch<Shelf>("import"));
+        Should.Throw<InvalidOperationException>(() => client.GetPartition("log", "0"));
         await Should.ThrowAsync<InvalidOperationException>(client.ExistsAsync(client.Get<Shelf>("a")));
         Should.Throw<ArgumentException>(() => world.ClientFor("a").For(Ann.With("note", new('x', 1024)))).Message.ShouldContain("the limit is 1024");
     }

@@ -1,6 +1,7 @@
 using System.Text;
 using Divvy.Client.Storage;
 using Divvy.Entities.Tests.Fixtures;
+using Divvy.Entities.Tests.Shapes;
 using Divvy.StorageFormats;
 using Divvy.Testing;
 using Divvy.TestKit;
@@ -36,9 +37,9 @@ public sealed class EffectTests
     }
 
     [Theory]
-    [InlineData(false, "Outside/Work", "step", 0)]
-    [InlineData(true, "Outside/Brief", "", 1)]
-    public async Task Effect_ThatGainsOrLosesItsResultWhileItWaits_ShiftsNoArgument(bool hadResult, string method, string notes, int parked)
+    [InlineData(false, "Outside/Work")]
+    [InlineData(true, "Outside/Brief")]
+    public async Task Effect_ThatGainsOrLosesItsResultWhileItWaits_IsParked(bool hadResult, string method)
     {
         await using var world = await World.StartAsync(1);
         world.Script.Fail("step");
@@ -52,8 +53,8 @@ public sealed class EffectTests
 
         await world.AdvanceAsync(longestDelay);
 
-        string.Concat(await world.Clerk("k").NotesAsync()).ShouldBe(notes);
-        (await world.ValuesAsync("k", ValueKind.Parked, nameof(Clerk))).Count.ShouldBe(parked);
+        (await world.Clerk("k").NotesAsync()).ShouldBeEmpty();
+        (await world.ValuesAsync("k", ValueKind.Parked, nameof(Clerk))).ShouldHaveSingleItem();
     }
 
     [Fact]
@@ -312,6 +313,35 @@ public sealed class EffectTests
         await using var world = await World.StartAsync(1);
 
         (await Should.ThrowAsync<EntityException>(world.Clerk("k").StartWithAsync(isLambda))).Reason.ShouldContain("must be a public method of Clerk");
+    }
+
+    [Fact]
+    public async Task Handler_InAVariable_ThatTakesABaseOfTheResult_FailsItsTurn()
+    {
+        var version = new Compiler().Add("""
+            public class Program
+            {
+                public static void Add(IServiceCollection all) => all.AddEntity<Till>().AddEffect<Bank>();
+                public static Task Start(EntityClient all) => all.Get<Till>("k").StartAsync();
+            }
+            public record Booking(int Amount);
+            public record Refund(int Amount) : Booking(Amount);
+            public class Bank : Effect { public Refund Pay() => new(5); }
+            public class Till : Entity
+            {
+                public void Start()
+                {
+                    System.Action<Booking> handler = Done;
+                    Run<Bank>().Pay().Then(handler);
+                }
+                public void Done(Booking booking) { }
+            }
+            """);
+        await using var world = await World.StartAsync(1, more: services => version.AddTo(services));
+
+        var failure = await Should.ThrowAsync<EntityException>((Task)version.Invoke("Start", world.ClientFor("k"))!);
+
+        failure.Reason.ShouldContain("takes Booking, but gets Refund");
     }
 
     [Fact]

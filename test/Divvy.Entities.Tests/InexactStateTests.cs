@@ -26,6 +26,28 @@ public sealed class InexactStateTests
     }
 
     [Fact]
+    public async Task State_DeclaredAsObject_IsPlainJsonInTheNextTurn()
+    {
+        await using var world = await World.StartAsync(1, more: services => services.AddEntity<Crate>());
+        var crate = world.ClientFor("k").Get<Crate>("k");
+
+        await crate.FillAsync("oil");
+
+        (await crate.FillAsync("ink")).ShouldBe(nameof(JsonElement));
+    }
+
+    [Fact]
+    public async Task InitialState_ThatIsShared_LeaksIntoNoOtherEntity()
+    {
+        await using var world = await World.StartAsync(1, more: services => services.AddEntity<Easel>());
+        var entities = world.ClientFor("");
+
+        await entities.Get<Easel>("ann").AddAsync("oil");
+
+        (await entities.Get<Easel>("bob").AddAsync("ink")).ShouldBe(["ink"]);
+    }
+
+    [Fact]
     public async Task State_ThatIsReadAsItIs_StaysInMemory()
     {
         await using var world = await World.StartAsync(1, more: services => services.AddEntity<Gallery>());
@@ -34,6 +56,27 @@ public sealed class InexactStateTests
         await gallery.TagAsync("oil");
 
         (await gallery.TagAsync("ink")).ShouldBe(2);
+    }
+}
+
+public sealed class Crate : Entity<object>
+{
+    public string Fill(string content)
+    {
+        var before = State.GetType().Name;
+        State = content;
+        return before;
+    }
+}
+
+public sealed class Easel() : Entity<List<string>>(() => Empty)
+{
+    private static readonly List<string> Empty = [];
+
+    public List<string> Add(string paint)
+    {
+        State.Add(paint);
+        return State;
     }
 }
 

@@ -129,7 +129,8 @@ public sealed class ParallelChangeTests
     [InlineData("GetList<int>(Fixed);", 1)]
     [InlineData("GetList<int>($\"{DayOfWeek.Monday}\");", 1)]
     [InlineData("object Open([System.Runtime.CompilerServices.CallerMemberName] string name = \"\") => GetList<int>(name); Open();", 1)]
-    [InlineData("GetList<int>(nameof(DayOfWeek.Monday)); GetList<int>($\"day-{all[0]}\"); GetList<int>(Key);", 0)]
+    [InlineData("GetList<int>(nameof(DayOfWeek.Monday)); GetList<int>($\"day-{all[0]}\"); GetList<int>(\"of-\" + Key);", 0)]
+    [InlineData("var name = $\"day-{Key}\"; GetList<int>(name); GetList<int>(all.Count > 0 ? \"a\" : \"b\"); GetList<int>(string.Concat(\"a\", Key));", 3)]
     public async Task Collection_WhoseNameIsInTheCodeButNoConstant_IsReported(string body, int expected) =>
         (await FindAsync(body, "DIVVY016")).Count.ShouldBe(expected);
 

@@ -14,6 +14,7 @@ public sealed class RequestPipelineTests
     [Theory]
     [InlineData("/result")]
     [InlineData("/iterator")]
+    [InlineData("/wrapped")]
     public async Task CodeInAResult_ThatRunsAgain_GetsItsFirstIdentifiersAndReads(string path)
     {
         await using var world = await Web.StartAsync(Map);
@@ -38,6 +39,18 @@ public sealed class RequestPipelineTests
         (await PostAsync(world, "/filtered")).ShouldStartWith("200");
 
         (await world["audit"].ItemsAsync()).ShouldBe(["seen"]);
+    }
+
+    [Fact]
+    public async Task Filter_WhoseCallHasSaidNo_AsksAgainForARepeat()
+    {
+        await using var world = await Web.StartAsync(Map, more: services => services.AddEntity<Allowance>());
+        (await PostAsync(world, "/limited")).ShouldStartWith("429");
+
+        await world.ClientFor("").Get<Allowance>("k").RefillAsync();
+
+        (await PostAsync(world, "/limited")).ShouldStartWith("200");
+        (await PostAsync(world, "/limited")).ShouldStartWith("200");
     }
 
     [Fact]
@@ -110,12 +123,15 @@ public sealed class RequestPipelineTests
         var api = routes.MapGroup("/").WithIdempotencyKey();
         api.MapPost("/result", () => new WorkingResult(MoveAsync));
         api.MapPost("/iterator", Iterate);
+        api.MapPost("/wrapped", Iterate).AddEndpointFilter(async (context, next) => Results.Ok(new { Data = await next(context) }));
         api.MapPost("/filtered", () => Results.Ok(1)).AddEndpointFilter(async (context, next) =>
         {
             var result = await next(context);
             await entities.Get<Probe>("audit").AppendAsync("seen");
             return result;
         });
+        api.MapPost("/limited", () => 1).AddEndpointFilter(
+            async (context, next) => await entities.Get<Allowance>("k").TakeAsync() ? await next(context) : Results.StatusCode(429));
         api.MapMethods("/query", [HttpMethods.Query], () => 1).RequireIdempotencyKey();
         routes.MapPost("/at/{id}", (string id) => new WorkingResult(() => entities.Get<Probe>(id).AppendAsync("late")))
             .WithIdempotencyKeyAt<Probe>("id");
@@ -160,4 +176,11 @@ public sealed class RequestPipelineTests
     {
         public Task ExecuteAsync(HttpContext httpContext) => work();
     }
+}
+
+public sealed class Allowance : Entity<int>
+{
+    public void Refill() => State = 1;
+
+    public bool Take() => State > 0 && State-- > 0;
 }

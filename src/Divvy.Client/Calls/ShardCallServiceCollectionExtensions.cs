@@ -102,9 +102,11 @@ public static class ShardCallServiceCollectionExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(handle);
+        var declaring = handle.Method.DeclaringType;
+        var owner = declaring?.IsInstanceOfType(handle.Target) == true ? handle.Target.GetType() : declaring;
         services.AddSingleton(new CallHandlerRegistration(space, typeof(TRequest).Name, _ =>
             new CallMethod<TRequest, TReply>(new FunctionCallHandler<TRequest, TReply>(handle))
-                .AuthorizedAs(handle.Method.DeclaringType, handle.Method)));
+                .AuthorizedAs(owner, handle.Method)));
         return services.AddDoor();
     }
 

@@ -23,6 +23,7 @@ internal static class CallerFields
         Once.ClusterFieldNumber, Once.SequenceFieldNumber, Once.IsResentFieldNumber, Once.RecordFieldNumber,
         Once.IsOptionalFieldNumber, Once.CauseFieldNumber, Once.KeyNameFieldNumber, Once.IsOfRequestFieldNumber,
         Once.IsCheckedFieldNumber, Once.PathFieldNumber, Once.CredentialsFieldNumber, Once.RetentionMsFieldNumber,
+        Once.IsOfFilterFieldNumber,
     ];
 
     /// <summary>The caller can be an entity of another namespace, so it has a chain and a lane.</summary>

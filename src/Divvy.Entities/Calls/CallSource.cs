@@ -53,6 +53,9 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
     /// <summary>It was interrupted, and its caller may no longer wait for it.</summary>
     public bool MayBeUnheard { get; init; }
 
+    /// <summary>It was interrupted in a version whose arguments this one would misread.</summary>
+    public bool IsMisread { get; init; }
+
     public IEnumerable<string> Chain => call.Chain;
 
     private bool HasKey => once is { Id: "", Record: "" };
@@ -75,7 +78,7 @@ internal sealed class CallSource(EntityRequest request) : ITurnSource
     /// <summary>Whether a successful turn counts as a read for its caller (E32). A call with a key has used that key,
     /// and earlier versions rely on a receipt.</summary>
     public bool HasChangedNothing(EntityTurn turn) =>
-        once is { Id: not "" } or { IsOptional: true }
+        once is { Id: not "" } or { IsOptional: true } or { IsOfFilter: true }
         && request.Protocol >= EntityRequest.OrderProtocol
         && turn is { Staged: null, HasShownId: false, Calls: null or { HasEffects: false } }
         && !turn.Context.Transport.OlderInstances.MayBePresent;

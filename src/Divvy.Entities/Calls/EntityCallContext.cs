@@ -15,7 +15,7 @@ public sealed record EntityCallContext
     private static readonly string[] userClaims = [ClaimTypes.NameIdentifier, "sub", ClaimTypes.Name];
 
     private static readonly string[] tenantClaims =
-        ["tenant", "tenant_id", "tid", "http://schemas.microsoft.com/identity/claims/tenantid", "org_id"];
+        ["tenant", "tenant_id", "tid", "http://schemas.microsoft.com/identity/claims/tenantid", "org_id", "tenantid"];
 
     /// <summary>The context of a caller that has passed none, of a job, and of a stream's record.</summary>
     public static EntityCallContext Empty { get; } = new();
@@ -29,12 +29,16 @@ public sealed record EntityCallContext
     /// <summary>Further values of your own.</summary>
     public ImmutableDictionary<string, string> Values { get; init; } = ImmutableDictionary<string, string>.Empty;
 
+    /// <summary>A digest of the signed-in caller, which <see cref="User"/> alone may not tell from another. The receipt
+    /// of an idempotency key keeps it. 0: there is none.</summary>
+    internal ulong Credentials { get; private init; }
+
     /// <summary>Takes the tenant and the user from authenticated claims, and never from a header. The correlation
     /// identifier is that of the current trace.</summary>
     /// <param name="user">The caller. The first of the claims <c>NameIdentifier</c>, <c>sub</c> and <c>Name</c> is the
     /// user.</param>
-    /// <param name="tenantClaim">Default: the first of <c>tenant</c>, <c>tenant_id</c>, <c>tid</c> and <c>org_id</c>.
-    /// </param>
+    /// <param name="tenantClaim">Default: the first of <c>tenant</c>, <c>tenant_id</c>, <c>tid</c>, <c>org_id</c> and
+    /// <c>tenantid</c>.</param>
     public static EntityCallContext Of(ClaimsPrincipal user, string? tenantClaim = null)
     {
         ArgumentNullException.ThrowIfNull(user);
@@ -43,6 +47,7 @@ public sealed record EntityCallContext
         {
             Tenant = FirstOf(trusted, tenantClaim is null ? tenantClaims : [tenantClaim]),
             User = FirstOf(trusted, userClaims),
+            Credentials = trusted.Identities.Any() ? RequestCaller.DigestUser(trusted) : 0,
             CorrelationId = Activity.Current is { IdFormat: ActivityIdFormat.W3C } span ? $"{span.TraceId}" : null,
         };
     }

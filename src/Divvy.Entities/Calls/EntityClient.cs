@@ -22,6 +22,9 @@ public sealed class EntityClient
 
     internal EntityTransport Transport { get; }
 
+    /// <inheritdoc cref="EntityCallContext.Credentials"/>
+    private ulong Credentials { get; init; }
+
     /// <summary>Identifies the current HTTP request if its endpoint has <c>WithIdempotencyKey</c> and it has such a
     /// key. It is the same when the request runs again, so pass it to other systems as their idempotency key. Otherwise
     /// it is null.</summary>
@@ -41,7 +44,8 @@ public sealed class EntityClient
     /// <summary>Gets a reference to an entity. Every key has one; it needs no creation.</summary>
     /// <param name="key">Case-sensitive, and at most 1,024 bytes as UTF-8.</param>
     public EntityRef<T> Get<T>(string key)
-        where T : class, IEntityContract => new(Transport, EntityType.Of<T>().CheckKey(key)) { Context = context };
+        where T : class, IEntityContract =>
+        new(Transport, EntityType.Of<T>().CheckKey(key)) { Context = context, Credentials = Credentials };
 
     /// <summary>Gets a reference to the entity whose key is an identifier in lower case with hyphens.</summary>
     public EntityRef<T> Get<T>(Guid key)
@@ -63,7 +67,7 @@ public sealed class EntityClient
         ArgumentNullException.ThrowIfNull(callContext);
         var message = callContext.ToMessage();
         return message.CalculateSize() is var size && size <= EntityCallContext.MaxBytes
-            ? new(Transport, message)
+            ? new(Transport, message) { Credentials = callContext.Credentials }
             : throw new ArgumentException(
                 $"The context has {size} bytes; the limit is {EntityCallContext.MaxBytes}.", nameof(callContext));
     }
@@ -137,7 +141,11 @@ public sealed class EntityClient
 
     /// <summary>Gets a partition of a source that the namespace reads with <c>AddSourceToEntities</c>.</summary>
     /// <exception cref="ArgumentException">A name is invalid.</exception>
-    public SourcePartition GetPartition(string source, string partition) => new(Transport, source, partition);
+    public SourcePartition GetPartition(string source, string partition)
+    {
+        EntityCallContext.RejectOutsideOfTurn(context, "A partition");
+        return new(Transport, source, partition);
+    }
 
     /// <summary>Begins a batch of records, for a reader that has its own assignment and checkpoints.</summary>
     /// <param name="source">Identifies one ordered log. Entities ignore a record unless its position is higher than
@@ -147,6 +155,7 @@ public sealed class EntityClient
     public EntityBatch<T> CreateBatch<T>(string source)
         where T : class, IEntityContract
     {
+        EntityCallContext.RejectOutsideOfTurn(context, "A batch of records");
         ArgumentException.ThrowIfNullOrEmpty(source);
         ShardTransaction.CheckText(source);
         return new(Transport, source);

@@ -183,6 +183,8 @@ public readonly struct EntityInvocation
         var once = entity.IdempotencyKey is { } key
             ? new Once { Name = EntityCallContext.NameOfKey(entity.Context, $"key/{key}") }
             : null;
+        if (entity is { Credentials: not 0, Transport.MayUseKeyReceiptFields: true })
+            once?.Credentials = entity.Credentials;
         if (!isReadOnly)
             call.Once = once;
         var type = EntityType.Of<T>();

@@ -20,13 +20,16 @@ public sealed class EntityRef<T>
     /// <summary>Null: its calls have the context of the turn or effect that makes them.</summary>
     internal CallerContext? Context { get; init; }
 
+    /// <inheritdoc cref="EntityCallContext.Credentials"/>
+    internal ulong Credentials { get; init; }
+
     /// <summary>A reference for a call that you may repeat. Within <see cref="EntityOptions.IdempotencyRetention"/> it
     /// takes effect once, and returns the first result. For the <c>Idempotency-Key</c> header of HTTP, call
     /// <c>WithIdempotencyKey</c> on the endpoint.</summary>
     public EntityRef<T> WithIdempotencyKey(string key)
     {
         ArgumentException.ThrowIfNullOrEmpty(key);
-        return new(Transport, Key, key) { Context = Context };
+        return new(Transport, Key, key) { Context = Context, Credentials = Credentials };
     }
 
     /// <summary>Waits until all projections of the class have the changes that this entity has made so far. Call it

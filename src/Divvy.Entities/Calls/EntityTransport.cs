@@ -68,6 +68,9 @@ internal sealed class EntityTransport : IReplyPolicy, IDisposable
 
     public OlderInstances OlderInstances { get; }
 
+    /// <summary>False: an owner of an earlier release could reject the fields that it does not know.</summary>
+    public bool MayUseKeyReceiptFields => Shapes.Hosted is not null || !OlderInstances.MayLackKeyReceipts;
+
     /// <summary>Cancelled when the application begins to stop.</summary>
     public CancellationToken Stopping { get; init; }
 
@@ -141,6 +144,8 @@ internal sealed class EntityTransport : IReplyPolicy, IDisposable
         var reply = await ReadAsync(call, request, cancellation).ConfigureAwait(false);
         if (!mayWrite || reply.Outcome != Outcome.NeedsSlot)
             return reply;
+        if (call is { StaysRead: true, KeyOfRead: null })
+            return EntityReply.Failed(Outcome.Unavailable, "The owner's version of the method is not read-only.");
         call.Call.Once ??= call.KeyOfRead;
         return await WriteAsync(call, isResent: false, cancellation).ConfigureAwait(false);
     }

@@ -24,6 +24,9 @@ internal readonly record struct OutgoingCall(
     /// <summary>The idempotency key of a read, which counts if the owner's method is no longer read-only.</summary>
     public Once? KeyOfRead { get; init; }
 
+    /// <summary>It would need a key as a change, so it fails if the owner's method is no longer read-only.</summary>
+    public bool StaysRead { get; init; }
+
     /// <summary>What <see cref="Operation"/> sends.</summary>
     public EntityRequest? Request { get; private init; }
 
@@ -78,7 +81,7 @@ internal readonly record struct OutgoingCall(
 
     /// <summary>Code that has outlived its run can only read, because each run would repeat its changes.</summary>
     public ValueTask<EntityReply> SendAfterRunAsync(string run, CancellationToken cancellation) =>
-        IsReadOnly ? SendAloneAsync(cancellation) : throw RejectAfterRun(run);
+        IsReadOnly ? (this with { StaysRead = true }).SendAloneAsync(cancellation) : throw RejectAfterRun(run);
 
     /// <summary>Returns the exception to throw. It is logged too, because nobody may await the call.</summary>
     public InvalidOperationException RejectAfterRun(string run)

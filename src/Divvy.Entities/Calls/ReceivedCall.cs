@@ -7,8 +7,8 @@ namespace Divvy.Entities;
 
 /// <summary>Identifies the method and the arguments of a call at its owner, whichever version has sent it.</summary>
 /// <param name="invocation">The call, in its stored form.</param>
-/// <param name="request">The key of the HTTP request whose only call it is; null: it is another call.</param>
-internal sealed class ReceivedCall(Invocation invocation, Once? request = null)
+/// <param name="key">Its idempotency key, or that of the HTTP request whose only call it is; null: it has none.</param>
+internal sealed class ReceivedCall(Invocation invocation, Once? key = null)
 {
     private const int SeedBytes = 1 + sizeof(long);
 
@@ -22,8 +22,8 @@ internal sealed class ReceivedCall(Invocation invocation, Once? request = null)
     {
         get
         {
-            if (request is null || invocation.Context is not { } context)
-                return request?.Credentials ?? 0;
+            if (key is not { IsOfRequest: true } request || invocation.Context is not { } context)
+                return key?.Credentials ?? 0;
             if (context is { HasTenant: false, HasUser: false, Values.Count: 0 })
                 return request.Credentials;
             var values = context.Values.OrderBy(one => one.Key, StringComparer.Ordinal);
@@ -44,7 +44,7 @@ internal sealed class ReceivedCall(Invocation invocation, Once? request = null)
     {
         receipt.RequestHash = Hash;
         receipt.Context = ContextDigest;
-        receipt.Path = request?.Path ?? 0;
+        receipt.Path = key?.Path ?? 0;
         receipt.RequestSketch = SketchesIn(turn).Sketch;
         receipt.SortedSketch = SketchesIn(turn).Sorted;
         if (receipt.CalculateSize() + SeedBytes <= turn.Context.Store.MaxValueBytes)
@@ -56,7 +56,9 @@ internal sealed class ReceivedCall(Invocation invocation, Once? request = null)
 
     public bool Matches(Receipt receipt, EntityTurn turn)
     {
-        if (receipt.Context != ContextDigest)
+        // An earlier release sends and stores no credentials with the key of a call.
+        var isUnknown = key is { IsOfRequest: false } && (receipt.Context == 0 || key.Credentials == 0);
+        if (receipt.Context != ContextDigest && !isUnknown)
             return false;
         return HasHash(receipt, Hash)
             || Agrees(receipt.RequestSketch, receipt.SortedSketch, turn)

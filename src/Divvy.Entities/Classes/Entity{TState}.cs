@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
+using System.Text.Json;
 using Divvy.Client.Calls;
 using Divvy.Client.Calls.Json;
 using Divvy.Client.Storage;
@@ -53,7 +54,7 @@ public abstract class Entity<
     /// stay, and an entity with items stores the new state. <see cref="Entity.DeleteEntity"/> removes more.</summary>
     protected void ClearState()
     {
-        State = createState();
+        State = NewState(Turn.Context.Store);
         var mayStoreUnknownMembers = KeptMembers.Forget(this);
         Turn.Changes.ClearedState = NewStates.Save(Turn.Context, this);
         // The turn can have received objects that have some.
@@ -64,12 +65,15 @@ public abstract class Entity<
     internal override void Load(StateKey key, StoredValue? stored, ShardStoreOptions options)
     {
         KeptMembers.Forget(this);
-        state = stored is null ? createState() : KeptMembers.Read<TState>(this, key, stored, options)!;
+        state = stored is null ? NewState(options) : KeptMembers.Read<TState>(this, key, stored, options)!;
     }
 
     internal override bool Save(IBufferWriter<byte> output, ShardStoreOptions options)
     {
         KeptMembers.Write(this, output, state, options);
+        // It is read as plain JSON, whatever it is now.
+        if (typeof(TState) == typeof(object) && state is not (null or JsonElement))
+            InexactWrite.Note();
         return true;
     }
 
@@ -77,7 +81,7 @@ public abstract class Entity<
     {
         if (loaded == NewStates.Incomplete)
         {
-            var original = stored is null ? createState() : options.Codec.Read<TState>(stored);
+            var original = stored is null ? NewState(options) : options.Codec.Read<TState>(stored);
             return ((JsonCallSerializer)options.Serializer).Comparer.FindDifference(state, original) is not null;
         }
 
@@ -95,6 +99,23 @@ public abstract class Entity<
     {
         state = ((Entity<TState>)other).state;
         KeptMembers.Continue(this, other);
+    }
+
+    /// <summary>The application's code can return an object that it shares, such as a static <c>Empty</c>. So the
+    /// state is a copy, unless it cannot be written yet.</summary>
+    private TState NewState(ShardStoreOptions options)
+    {
+        var created = createState();
+        if (!HasMutableState || options.Serializer is not JsonCallSerializer { CheckedOptions: not null } serializer)
+            return created;
+        try
+        {
+            return serializer.Read<TState>(serializer.ToJson(created, typeof(TState)));
+        }
+        catch (NotSupportedException)
+        {
+            return created;
+        }
     }
 
     private sealed class StateHolder(Func<TState> createState) : Entity<TState>(createState);

@@ -25,6 +25,7 @@ public sealed class PendingEffect<TResult>
     /// <param name="onFailure">As for <see cref="OnFailure"/>. Default: a final failure is parked.</param>
     public PendingEffect<TResult> Then(Delegate onResult, Delegate? onFailure = null)
     {
+        RejectBaseOfResult(onResult);
         message.Effect.OnResult = Replace(message.Effect.OnResult, onResult);
         message.Effect.OnResult.TakesResult = typeof(TResult) != typeof(ValueTuple);
         return onFailure is null ? this : OnFailure(onFailure);
@@ -37,6 +38,20 @@ public sealed class PendingEffect<TResult>
     {
         message.OnFailure = Replace(message.OnFailure, handler);
         return this;
+    }
+
+    /// <summary>The result is stored as its own type, and would lose that when it is read as a base class.</summary>
+    private static void RejectBaseOfResult(Delegate onResult)
+    {
+        ArgumentNullException.ThrowIfNull(onResult);
+        if (typeof(TResult) != typeof(ValueTuple)
+            && onResult.Method.GetParameters() is [{ ParameterType: var taken }, ..]
+            && typeof(TResult).IsSubclassOf(taken))
+        {
+            throw new ArgumentException(
+                $"The handler {onResult.Method.Name} takes {taken.Name}, but gets {typeof(TResult).Name}.",
+                nameof(onResult));
+        }
     }
 
     private Handler Replace(Handler? former, Delegate handler)

@@ -28,7 +28,10 @@ public static class EntityEvents
 
     public static IResult ToStream<T>(EntityRef<T> entity)
         where T : class, IEntityContract => new EventStreamResult(
-            FeedOf(entity).ReadAsync, entity.Transport.Serializer, entity.Transport.Time);
+            FeedOf(entity).ReadAsync, entity.Transport.Serializer, entity.Transport.Time)
+        {
+            EventType = EntityType.Of<T>().EventType,
+        };
 
     private static EventFeed FeedOf<T>(EntityRef<T> entity)
         where T : class, IEntityContract

@@ -23,6 +23,9 @@ internal sealed class EventStreamResult(
     /// <summary>Well below the minute after which nginx and most load balancers close a silent connection.</summary>
     public static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(15);
 
+    /// <summary>The declared type of the events.</summary>
+    public Type? EventType { get; init; }
+
     public async Task ExecuteAsync(HttpContext httpContext)
     {
         var request = httpContext.Request;
@@ -173,6 +176,7 @@ internal sealed class EventStreamResult(
             socket.SendAsync(Encoding.UTF8.GetBytes(json), WebSocketMessageType.Text, true, end.Token);
     }
 
-    private string JsonOf(ByteString value) =>
-        serializer is JsonCallSerializer ? value.ToStringUtf8() : $"\"{value.ToBase64()}\"";
+    private string JsonOf(ByteString value) => serializer is JsonCallSerializer json
+        ? PublicJson.Of(value, EventType, json.Options)
+        : $"\"{value.ToBase64()}\"";
 }

@@ -61,9 +61,10 @@ internal readonly record struct WorkTransition(WorkStep Step, Message Message, l
         var takesResult = handler is { HasTakesResult: true, ArgumentCount: > 0 }
             ? handler.TakesResult
             : reply.HasResult;
-        if (takesResult && !reply.HasResult)
+        if (takesResult != reply.HasResult)
         {
-            var lost = $"The effect has succeeded, but this version of it has no result for {handler.Method}.";
+            var change = takesResult ? "no result" : "a new result";
+            var lost = $"The effect has succeeded, but this version of it has {change} for {handler.Method}.";
             return After(state, work, EntityReply.Failed(Outcome.TooLarge, lost), FailurePolicy.None, context);
         }
 

@@ -1,3 +1,4 @@
+using Divvy.Client.Requests;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc.Abstractions;
@@ -91,7 +92,7 @@ internal sealed class IdempotentEndpoint
         if (!AppliesTo(method))
             return endpoint!(context);
         if (context.Request.Headers[Header] is [{ Length: > 0 }, ..])
-            return InvokeWithKeyAsync(context);
+            return ExpiredLogin.IsPossible(context) ? InvokeUnlessExpiredAsync(context) : InvokeWithKeyAsync(context);
         if (IsRequired && !HttpMethods.IsOptions(method))
             return RepeatResponse.KeyMissing.WriteAsync(context);
         return Route is null || HasFilter
@@ -99,10 +100,19 @@ internal sealed class IdempotentEndpoint
             : new SingleCall(context, Route, keyed: null).RunAsync(() => RunWholeAsync(endpoint!, context)).AsTask();
     }
 
+    private async Task InvokeUnlessExpiredAsync(HttpContext context)
+    {
+        var hasExpired = await ExpiredLogin.IsOfAsync(context).ConfigureAwait(false);
+        var responding = hasExpired ? RepeatResponse.LoginExpired.WriteAsync(context) : InvokeWithKeyAsync(context);
+        await responding.ConfigureAwait(false);
+    }
+
     private Task InvokeWithKeyAsync(HttpContext context)
     {
         if (context.Request.ContentType?.StartsWith(RepeatResponse.GrpcType, StringComparison.Ordinal) == true)
             return RepeatResponse.RejectGrpcAsync(context);
+        if (RequestArrival.IsInherited(context, Header))
+            return RepeatResponse.KeyOfBatch.WriteAsync(context);
         var reading = RequestFingerprint.ReadBodyAsync(context);
         return reading.IsCompletedSuccessfully ? RunAsync(context, reading.Result) : RunLaterAsync(context, reading);
     }

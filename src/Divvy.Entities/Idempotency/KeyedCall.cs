@@ -29,7 +29,7 @@ internal sealed class KeyedCall : IDisposable
         this.request = request;
         Once = once;
         receipt = new(turn, once);
-        received = new(request.Call.Invocation, once.IsOfRequest ? once : null);
+        received = new(request.Call.Invocation, once);
         seed = new(turn, request, once, receipt, received);
     }
 

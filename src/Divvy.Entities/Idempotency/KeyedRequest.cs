@@ -16,6 +16,7 @@ internal sealed class KeyedRequest(Func<RequestName> name)
 
     private Dictionary<string, int>? filterCalls;
     private volatile bool isRunningResult;
+    private volatile bool isResultOfFilter;
     private volatile bool hasEnded;
 
     /// <summary>The attempt whose handler has started the current code; null also if its request has ended.</summary>
@@ -82,8 +83,10 @@ internal sealed class KeyedRequest(Func<RequestName> name)
         // Filters run for every repeat, and must read current data. The callee recognizes their other calls. Version
         // 0.4.0 treats the calls of a result in the same way.
         var result = request.ResultAttempt;
-        if (!call.IsReadOnly && (result is null || call.Transport.OlderInstances.MayNeedRecords))
-            call.Call.Once ??= new() { Name = request.NameFilterCall(call) };
+        if (call.IsReadOnly)
+            call = call with { StaysRead = true };
+        else if (result is null || request.isResultOfFilter || call.Transport.OlderInstances.MayNeedRecords)
+            call.Call.Once ??= request.KeyOfFilterCall(call);
         return result?.CallForHandlerAsync(call, cancellation) ?? call.SendAloneAsync(cancellation);
     }
 
@@ -104,10 +107,14 @@ internal sealed class KeyedRequest(Func<RequestName> name)
     {
         isInFilters.Value = true;
         var result = await filters(invocation).ConfigureAwait(false);
-        // The result of a filter also runs for a repeat, whose handler does not.
-        isRunningResult = result is not null && ReferenceEquals(result, Result);
+        // A filter's result can contain the handler's, but it also runs for a repeat, whose handler does not.
+        isResultOfFilter = !ReferenceEquals(result, Result);
+        isRunningResult = result is not null && (Attempt is not null || Single is not null);
         return result;
     }
+
+    private Once KeyOfFilterCall(OutgoingCall call) =>
+        new() { Name = NameFilterCall(call), IsOfFilter = call.Transport.MayUseKeyReceiptFields };
 
     private string NameFilterCall(OutgoingCall call)
     {

@@ -18,6 +18,7 @@ internal sealed class RecordSearch
     private readonly RequestCaller? caller;
 
     private readonly string key;
+    private readonly ulong user;
 
     /// <param name="context">The request.</param>
     /// <param name="scope">Declares its caller; null: nothing does.</param>
@@ -35,7 +36,7 @@ internal sealed class RecordSearch
             AtEntity = RequestKeys.AtEntity(context, scope, declared),
         };
         caller = scope is null ? new(context) : null;
-        User = scope is null ? 0 : RequestCaller.DigestUser(context.User);
+        user = scope is null ? RequestCaller.DigestScheme(context.User) : RequestCaller.DigestUser(context.User);
         Address = RequestCaller.DigestAddress(context.Request, hasDomain: scope == IdempotencyScopes.SignedInUser);
         Name = scoped;
         Fingerprint = fingerprint;
@@ -50,7 +51,7 @@ internal sealed class RecordSearch
     public ByteString Fingerprint { get; }
 
     /// <inheritdoc cref="RequestRecord.User"/>
-    public ulong User { get; }
+    public ulong User => caller is null || HasDetailedRecord ? user : 0;
 
     /// <inheritdoc cref="RequestRecord.Address"/>
     public uint Address { get; }
@@ -100,11 +101,11 @@ internal sealed class RecordSearch
             : RepeatResponse.KeyReused;
     }
 
-    /// <summary>The response to the request if its declared caller has had another signed-in user, or its key has had
+    /// <summary>The response to the request if its caller has had another signed-in user, or its key has had
     /// another address; null: neither has.</summary>
-    public RepeatResponse? CompareOrigin(ulong user, uint address)
+    public RepeatResponse? CompareOrigin(ulong earlierUser, uint address)
     {
-        if (caller is null && user != 0 && user != User)
+        if (earlierUser != 0 && User != 0 && earlierUser != User)
             return RepeatResponse.OtherUser;
         return address != 0 && address != Address ? RepeatResponse.OtherAddress : null;
     }

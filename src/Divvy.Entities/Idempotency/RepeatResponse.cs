@@ -30,10 +30,19 @@ internal sealed record RepeatResponse(string Outcome, RequestDelegate WriteAsync
         "missing", StatusCodes.Status400BadRequest, "KeyMissing",
         "This request needs the header Idempotency-Key, with a value that is unique and the same in each retry.");
 
+    public static RepeatResponse KeyOfBatch { get; } = Problem(
+        "missing", StatusCodes.Status400BadRequest, "KeyMissing",
+        "The operations of a batch cannot share its idempotency key. Give each its own.");
+
     public static RepeatResponse OtherUser { get; } = Problem(
         "unclear", StatusCodes.Status422UnprocessableEntity, "CallerUnclear",
-        "An earlier request with this idempotency key had the same declared caller, but another signed-in user or"
-            + " other claims. It may have taken effect, and this one has not.");
+        "An earlier request with this idempotency key had the same declared caller or identifier, but another"
+            + " signed-in user or other claims. It may have taken effect, and this one has not.");
+
+    public static RepeatResponse LoginExpired { get; } = Problem(
+        "unclear", StatusCodes.Status401Unauthorized, "LoginExpired",
+        "The login of this request has expired, so a repeat would not be recognized. Sign in, and send it again with"
+            + " the same idempotency key.");
 
     public static RepeatResponse OtherAddress { get; } = Problem(
         "reused", StatusCodes.Status422UnprocessableEntity, "KeyReused",

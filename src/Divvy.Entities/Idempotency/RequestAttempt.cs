@@ -236,9 +236,8 @@ internal sealed class RequestAttempt : JournaledCalls, IDisposable
     /// </summary>
     private void AddKeyAtEntity(OutgoingCall call, Once once)
     {
-        var transport = call.Transport;
-        var mayBeRejected = transport.Shapes.Hosted is null && transport.OlderInstances.MayLackKeyReceipts;
-        if (!call.IsFirstChange || once.Record is "" || mayBeRejected || name.AtEntity is not { } key)
+        if (!call.IsFirstChange || once.Record is "" || !call.Transport.MayUseKeyReceiptFields
+            || name.AtEntity is not { } key)
             return;
         once.KeyName = key.Name;
         once.Path = key.Path;

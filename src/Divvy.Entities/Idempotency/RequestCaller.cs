@@ -91,8 +91,20 @@ internal sealed class RequestCaller
         Digest(user, claim => CallerNames.TenantClaims.Contains(claim.Type));
 
     /// <summary>The same, unless no known claim names a person. Then any claim may.</summary>
-    public static ulong DigestUser(ClaimsPrincipal user) =>
-        HasPerson(user) ? DigestSubject(user) : Digest(user, claim => !CallerNames.TokenClaims.Contains(claim.Type));
+    public static ulong DigestUser(ClaimsPrincipal user)
+    {
+        var claims = HasPerson(user)
+            ? DigestSubject(user)
+            : Digest(user, claim => !CallerNames.TokenClaims.Contains(claim.Type));
+        return DigestScheme(user) is not 0 and var scheme ? Digest($"{claims}/{scheme}") : claims;
+    }
+
+    /// <summary>Two logins that name no issuer, such as cookies for customers and for staff, can give their users the
+    /// same numbers. 0: the user has an issuer, or there is none.</summary>
+    public static ulong DigestScheme(ClaimsPrincipal user) =>
+        FindSubject(user) is { Issuer: ClaimsIdentity.DefaultIssuer, Subject.AuthenticationType: { } scheme }
+            ? Digest(scheme)
+            : 0;
 
     /// <summary>A digest of what may tell two callers with one identity apart; 0: there is nothing.</summary>
     /// <param name="context">The request.</param>
@@ -101,7 +113,7 @@ internal sealed class RequestCaller
     {
         var user = UserOf(context);
         if (user is not null && HasPerson(user))
-            return 0;
+            return DigestScheme(user);
         if (user is not null && DigestUser(user) is not Anonymous and var claims)
             return claims;
         // A filter or a gateway can check it without signing anybody in.
@@ -129,7 +141,8 @@ internal sealed class RequestCaller
     private static ulong Digest(ClaimsPrincipal user, Func<Claim, bool> counts)
     {
         var subject = FindSubject(user);
-        var values = user.Claims.Where(counts).Select(claim => claim.Value).Distinct().ToList();
+        var values = user.Claims.Where(counts)
+            .Select(claim => Fact(CallerNames.WithoutMapping(claim.Type), claim.Value)).Distinct().ToList();
         if (subject is null && values.Count == 0)
             return Anonymous;
         values.Sort(StringComparer.Ordinal);

@@ -83,6 +83,8 @@ internal sealed class SingleCall(HttpContext context, EntityRoute route, KeyedSi
             throw Reject($"it calls {call}. That call was not made.{Advice}");
         if (call.Call.Once is not null)
             throw Reject($"{call} has a key of its own, which would replace the request's. It was not made.{Advice}");
+        if (keyed is not null && call.IsReadOnly)
+            call = call with { StaysRead = true };
         var ended = keyed is null || call.IsReadOnly ? null : new TaskCompletionSource();
         if (ended is not null && Interlocked.CompareExchange(ref sending, ended.Task, null) is not null)
             throw call.RejectAfterRun("the request");

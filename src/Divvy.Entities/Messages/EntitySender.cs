@@ -11,8 +11,16 @@ public sealed class EntitySender<T>
     private readonly Action<Message> add;
     private readonly Handler? onFailure;
 
-    internal EntitySender(IShardCallSerializer serializer, Action<Message> add, Handler? onFailure = null)
+    /// <summary>The sender on which <see cref="OnFailure"/> has created this one.</summary>
+    private readonly EntitySender<T>? plain;
+
+    /// <summary>The result of its <see cref="OnFailure"/> has not been used.</summary>
+    private bool isReplaced;
+
+    internal EntitySender(
+        IShardCallSerializer serializer, Action<Message> add, Handler? onFailure = null, EntitySender<T>? plain = null)
     {
+        this.plain = plain;
         Serializer = serializer;
         this.add = add;
         this.onFailure = onFailure;
@@ -29,7 +37,9 @@ public sealed class EntitySender<T>
     {
         ArgumentNullException.ThrowIfNull(handler);
         var turn = EntityTurn.Current ?? throw new InvalidOperationException("Only an entity can handle a failure.");
-        return new(Serializer, add, turn.HandlerOf(handler));
+        var handled = new EntitySender<T>(Serializer, add, turn.HandlerOf(handler), this);
+        isReplaced = true;
+        return handled;
     }
 
     /// <summary>What a function calls on a sender.</summary>
@@ -47,5 +57,11 @@ public sealed class EntitySender<T>
             : throw new InvalidOperationException($"The function must call exactly one method of {typeof(T).Name}.");
     }
 
-    internal void Add(Invocation invocation) => add(new() { Invocation = invocation, OnFailure = onFailure });
+    internal void Add(Invocation invocation)
+    {
+        if (isReplaced)
+            throw new InvalidOperationException("Call the method on the result of OnFailure, or it has no handler.");
+        plain?.isReplaced = false;
+        add(new() { Invocation = invocation, OnFailure = onFailure });
+    }
 }

@@ -29,7 +29,8 @@ internal static class BegunMark
     {
         var context = turn.Context;
         var request = turn.Source.ToRequest(turn).ToByteArray();
-        var mark = new BegunTurn { Journal = journal, Seed = turn.Source.Seed };
+        var build = context.Transport.Shapes.Hosted?.BuildHash ?? 0;
+        var mark = new BegunTurn { Journal = journal, Seed = turn.Source.Seed, Build = build };
         List<(StateKey, StoredValue)> values = [];
         if (request.Length + Framing <= context.Store.MaxValueBytes)
         {
@@ -49,7 +50,7 @@ internal static class BegunMark
 
     /// <summary>Null: nothing is left to run, because an earlier version has ended the turn, or it has expired.
     /// </summary>
-    public static (EntityRequest Request, long Seed)? Read(EntityTurn turn)
+    public static (EntityRequest Request, BegunTurn Mark)? Read(EntityTurn turn)
     {
         using var view = turn.Shard.View();
         if (view.Ahead(KeyOf(turn)) is not { } stored)
@@ -66,7 +67,7 @@ internal static class BegunMark
             request.Write(part.Memory.Span);
         }
 
-        return (EntityRequest.Parser.ParseFrom(request.ToArray()), mark.Seed);
+        return (EntityRequest.Parser.ParseFrom(request.ToArray()), mark);
     }
 
     /// <summary>Whether the mark is older than the journal of a call gets.</summary>

@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 using Divvy.Client.Calls.Server;
 using Divvy.Client.Containment;
+using Divvy.Client.Shapes;
 using Divvy.Client.Storage;
 using Divvy.Entities.Protocol;
 
@@ -58,6 +59,10 @@ internal sealed class MethodRun(EntityTurn turn, Activation activation, StoredVa
                 Outcome.Unreadable,
                 $"The owner's version of {turn.Type}.{invocation.Method} takes {known} arguments, but has got"
                     + $" {invocation.RequiredArguments}."),
+            { Source: CallSource { IsMisread: true } } => EntityReply.Failed(
+                Outcome.Unreadable,
+                $"A version with other parameters of {turn.Type}.{invocation.Method} has begun this call. Run that"
+                    + " version again to finish it."),
             { Hosted.Type.Traits.KeyType: { } type } when KeyText.Normalize(turn.Key, type) != turn.Key =>
                 EntityReply.Failed(
                     Outcome.Unreadable, $"The owner's version of {turn.Type} takes only keys of the type {type.Name}."),
@@ -247,6 +252,8 @@ internal sealed class MethodRun(EntityTurn turn, Activation activation, StoredVa
             return EntityReply.Failed(Outcome.TimedOut, TimedOut(turn));
         if (failure is ShardStoreException { Failure: ShardStoreFailure.Unreadable or ShardStoreFailure.TooLarge } own)
             return EntityReply.Of(own);
+        if (failure is TooWideException)
+            return EntityReply.Failed(Outcome.Unreadable, failure.SafeMessage());
         // The failure of a call that the method has made keeps its kind, if it is not a temporary one.
         var inner = (failure as EntityException)?.Reply;
         var reply = EntityReply.Failed(

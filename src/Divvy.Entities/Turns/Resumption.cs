@@ -1,4 +1,5 @@
 using Divvy.Client.Storage;
+using Divvy.StorageFormats.Shapes;
 
 namespace Divvy.Entities;
 
@@ -66,12 +67,18 @@ internal sealed class Resumption(EntityContext context, OpenShard shard, TurnRun
 
     private async Task<ITurnSource?> FindSourceAsync(EntityTurn finder, CancellationToken cancellationToken)
     {
-        if (BegunMark.Read(finder) is not var (request, seed))
+        if (BegunMark.Read(finder) is not var (request, mark))
             return null;
         if (request.Call is { } call)
         {
             var isAwaited = (finder.Source as CallSource)?.IsAttemptOf(call) == true;
-            return new CallSource(request) { SeedOfFormerRun = seed, MayBeUnheard = !isAwaited };
+            var arguments = Place.IdOf(PlaceKind.Arguments, finder.Type, call.Invocation.Method);
+            return new CallSource(request)
+            {
+                SeedOfFormerRun = mark.Seed,
+                MayBeUnheard = !isAwaited,
+                IsMisread = context.Transport.Shapes.Hosted?.Misreads(mark.Build, arguments) == true,
+            };
         }
 
         if (request.Delivery is not { } delivery)

@@ -249,9 +249,9 @@ internal sealed class TurnChanges(EntityContext context, string type, string key
         if (EntityTurn.Current is not { IsRunning: true } turn || turn.Changes != this)
             throw new InvalidOperationException("The turn that called Send, Schedule or Run has ended.");
         message.Invocation.Context = turn.Source.Invocation.Context;
+        Interlocked.Decrement(ref unfinished);
         CheckSize(message.Invocation.CalculateSize());
         message.Trace = Activity.Current?.Id ?? "";
-        Interlocked.Decrement(ref unfinished);
     }
 
     private void CheckSize(int bytes)

@@ -1,3 +1,4 @@
+using Divvy.TestKit;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Divvy.Entities.Tests.Versions;
@@ -44,6 +45,52 @@ public sealed class LongRolloutTests
             public void Mark() => State++;
         }
         """;
+
+    [Fact]
+    public async Task Message_ThatWritesAWiderValue_IsAppliedAfterTheRollout()
+    {
+        const string Wide = """
+            public class Program
+            {
+                public static void Add(IServiceCollection services) => services.AddShardStore("demo").AddEntity<Box>();
+
+                public static Task Write(EntityClient entities, string key, int count, DateTimeOffset until) => entities.Get<Box>(key).PostAsync();
+
+                public static async Task<Dictionary<string, int>> Read(EntityClient entities, string key, int count) =>
+                    new() { [key] = await entities.Get<Box>(key).CountAsync() };
+            }
+
+            public class Total { public long N { get; set; } }
+
+            public class Box : Entity<Total>
+            {
+                [ReadOnly] public int Count() => Math.Sign(State.N);
+
+                public void Post() => Send<Box>(Key).Fill();
+
+                public void Fill() => State.N = int.MaxValue + 1L;
+            }
+            """;
+        var newer = CompiledVersion.Of(Wide);
+        await using var deployment = new Deployment(CompiledVersion.Of(Wide.Replace("long N", "int N").Replace(" + 1L", "")));
+        await deployment.StartAsync();
+        await deployment.AddWithoutLoadAsync(newer);
+        var cluster = deployment.Cluster;
+        var client = cluster.Instances[1].Services.GetRequiredService<EntityClient>();
+        var key = Enumerable.Range(0, 100).Select(number => $"box-{number}").First(one => cluster.OwnerOf(one) == cluster.Instances[1]);
+
+        await newer.WriteAsync(client, key, 0, default);
+        await deployment.AdvanceAsync(steps: 30);
+        await cluster.Instances[0].DrainAsync();
+
+        await Eventually.Until(
+            async () =>
+            {
+                await deployment.AdvanceAsync(steps: 1);
+                return (await newer.ReadAsync(client, key, 0))[key] == 1;
+            },
+            "the wider value");
+    }
 
     [Fact]
     public async Task Messages_ToANewMethod_AreAppliedAfterARolloutOfTenMinutes()

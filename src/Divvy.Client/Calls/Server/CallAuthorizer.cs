@@ -46,6 +46,8 @@ internal sealed partial class CallAuthorizer(
         await using var _ = scope.ConfigureAwait(false);
         var context = new DefaultHttpContext { RequestServices = scope.ServiceProvider };
         context.Request.Method = HttpMethods.Get;
+        context.Request.Scheme = address?.Scheme ?? Uri.UriSchemeHttp;
+        context.Request.Host = new(address?.Authority ?? "localhost");
         foreach (var (name, values) in request.Headers.NonValidated)
             context.Request.Headers[name] = values.ToArray();
         // The verdict is kept for all callers in this process, so a handler must not see the current user's request.
@@ -82,6 +84,9 @@ internal sealed partial class CallAuthorizer(
     [LoggerMessage(LogLevel.Warning, "Failed to evaluate the authorization policy of {Guard}; it denies the caller.")]
     private static partial void LogPolicyFailed(ILogger logger, Exception failure, string guard);
 
+    [LoggerMessage(LogLevel.Debug, "The scheme {Scheme} cannot sign in the caller of a call, so it has no login.")]
+    private static partial void LogSchemeFailed(ILogger logger, Exception failure, string scheme);
+
     private static DateTimeOffset Max(DateTimeOffset one, DateTimeOffset other) => one > other ? one : other;
 
     /// <summary>A caller that is no host also has the name that its role had in earlier versions.</summary>
@@ -109,7 +114,7 @@ internal sealed partial class CallAuthorizer(
         var user = new ClaimsPrincipal();
         foreach (var scheme in await SchemesOfAsync(policy).ConfigureAwait(false))
         {
-            var login = await context.AuthenticateAsync(scheme).ConfigureAwait(false);
+            var login = await AuthenticateAsync(context, scheme).ConfigureAwait(false);
             user.AddIdentities(login.Principal?.Identities ?? []);
             expiries.Add(login.Ticket?.Properties.ExpiresUtc);
         }
@@ -117,6 +122,27 @@ internal sealed partial class CallAuthorizer(
         var verdict = await context.RequestServices.GetRequiredService<IAuthorizationService>()
             .AuthorizeAsync(user, context, policy).ConfigureAwait(false);
         return verdict.Succeeded;
+    }
+
+    /// <summary>Some handlers work only after the step that the authentication middleware gives them, and some only on
+    /// a real connection. A policy can still admit a caller without a login.</summary>
+    private async Task<AuthenticateResult> AuthenticateAsync(HttpContext context, string scheme)
+    {
+        var handlers = context.RequestServices.GetRequiredService<IAuthenticationHandlerProvider>();
+        if (await handlers.GetHandlerAsync(context, scheme).ConfigureAwait(false)
+            is not IAuthenticationRequestHandler handler)
+            return await context.AuthenticateAsync(scheme).ConfigureAwait(false);
+        try
+        {
+            return await handler.HandleRequestAsync().ConfigureAwait(false)
+                ? AuthenticateResult.NoResult()
+                : await context.AuthenticateAsync(scheme).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is InvalidOperationException or NotSupportedException)
+        {
+            LogSchemeFailed(services.GetRequiredService<ILogger<CallAuthorizer>>().Escaped(), failure, scheme);
+            return AuthenticateResult.NoResult();
+        }
     }
 
     private async Task<AuthorizationPolicy> PolicyOfAsync(CallGuard method)

@@ -21,7 +21,7 @@ internal static class MisplacedData
     {
         if (File.Exists(Path.Combine(directory, NodeIdentity.FileName)) || EmbeddedStore.HoldsMember(directory))
             return;
-        if (FindNode(directory, MaxDepth) is { } nested)
+        if (FindNodes(directory, MaxDepth).FirstOrDefault(IsDefault) is { } nested)
         {
             throw new ShardServerException(
                 ServerProblem.Setting,
@@ -30,18 +30,21 @@ internal static class MisplacedData
                 settings: nameof(ShardNodeOptions.DataDirectory));
         }
 
-        if (FindNode(defaultRoot, depth: 1) is { } former)
+        var beside = FindNodes(defaultRoot, depth: 1).Where(IsDefault).Concat(FindNodes(directory, depth: 1));
+        if (beside.FirstOrDefault() is { } former)
             logger.StartsBesideData(directory, Path.GetFullPath(former));
     }
 
     /// <summary>A default directory is named after its port. Any other can have been set aside on purpose.</summary>
-    private static string? FindNode(string root, int depth)
+    private static bool IsDefault(string directory) => Path.GetFileName(directory).All(char.IsAsciiDigit);
+
+    private static IEnumerable<string> FindNodes(string root, int depth)
     {
         if (!Directory.Exists(root))
-            return null;
+            return [];
         var search = new EnumerationOptions { RecurseSubdirectories = true, MaxRecursionDepth = depth };
         return Directory.EnumerateFiles(root, NodeIdentity.FileName, search)
             .Select(file => Path.GetDirectoryName(file)!)
-            .FirstOrDefault(one => Path.GetFileName(one).All(char.IsAsciiDigit) && EmbeddedStore.HoldsMember(one));
+            .Where(EmbeddedStore.HoldsMember);
     }
 }

@@ -12,7 +12,7 @@ internal static class NodeOmissions
         if (!isDiskless && options is { Tls: null, Secret: null, SecretFile: null })
             yield return Omissions.NoSecret;
         var hasData = !isDiskless && !options.Memberless;
-        if (hasData && string.IsNullOrWhiteSpace(options.DataDirectory))
+        if (hasData && !Path.IsPathRooted(options.DataDirectory))
             yield return Omissions.NoDataDirectory;
         else if (hasData && IsInMemory(options.DataDirectory!))
             yield return Omissions.DataInMemory;

@@ -12,6 +12,9 @@ internal sealed class ExportPause(PauseClient pauses, long id, TimeProvider time
 
     private static readonly TimeSpan renewEvery = TimeSpan.FromSeconds(10);
 
+    /// <summary>Longer than the servers take another import that was killed for a running one.</summary>
+    private static readonly TimeSpan otherImportWait = TimeSpan.FromSeconds(30);
+
     private long renewedAt = time.GetTimestamp();
 
     /// <summary>An import has changed values, and has not finished.</summary>
@@ -26,7 +29,7 @@ internal sealed class ExportPause(PauseClient pauses, long id, TimeProvider time
         var request = new PauseRequest(Writes: true, LastsMs);
         var view = import is null
             ? await pauses.PauseAsync(request, cancel)
-            : await pauses.PauseForImportAsync(request, import, cancel);
+            : await BeginImportAsync(pauses, request, import, time, cancel);
         var pause = new ExportPause(pauses, view.Id, time);
         try
         {
@@ -63,6 +66,8 @@ internal sealed class ExportPause(PauseClient pauses, long id, TimeProvider time
     /// <param name="cancel">Ends the wait.</param>
     public async Task FinishImportAsync(bool replacesAll, CancellationToken cancel)
     {
+        // If another import has taken its place, the values are not those of this one.
+        await RenewAsync(cancel);
         await pauses.ResumeAsync(id, replacesAll, cancel);
         IsHeld = false;
     }
@@ -77,6 +82,24 @@ internal sealed class ExportPause(PauseClient pauses, long id, TimeProvider time
         catch (CommandException)
         {
             // It expires within a minute.
+        }
+    }
+
+    private static async Task<PauseView> BeginImportAsync(
+        PauseClient pauses, PauseRequest request, string file, TimeProvider time, CancellationToken cancel)
+    {
+        var start = time.GetTimestamp();
+        while (true)
+        {
+            try
+            {
+                return await pauses.PauseForImportAsync(request, file, cancel);
+            }
+            catch (CommandException other)
+                when (other.Code == ExitCode.Conflict && time.GetElapsedTime(start) < otherImportWait)
+            {
+                await Task.Delay(TimeSpan.FromSeconds(1), time, cancel);
+            }
         }
     }
 }

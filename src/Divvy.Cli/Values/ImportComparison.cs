@@ -20,7 +20,7 @@ internal sealed class ImportComparison(IEnumerable<string> knownClasses)
     private readonly HashSet<UInt128> overwritten = [];
     private readonly Dictionary<UInt128, StoredEntity> trees = [];
 
-    /// <summary>The epochs of the stored partitions that have delivered a record.</summary>
+    /// <summary>The epochs of the stored partitions that have delivered a record, until the file has them.</summary>
     private readonly Dictionary<string, long> epochs = [];
 
     /// <summary>How many states the file has of entities of which nothing is stored.</summary>
@@ -41,8 +41,8 @@ internal sealed class ImportComparison(IEnumerable<string> knownClasses)
     public int CountTakenBack() => (sharesContent ? revivedStates : 0)
         + entities.Values.Count(one => one.IsInFile && (one.Facts > 0 || one.GetsValuesBack) && IsEntity(one));
 
-    /// <summary>How many stored entities and records of requests the file lacks.</summary>
-    public int CountOthers() => entities.Values.Count(one =>
+    /// <summary>How many stored entities, records of requests and used checkpoints the file lacks.</summary>
+    public int CountOthers() => epochs.Count + entities.Values.Count(one =>
         one.Facts > 0 && (one.Class is NoClass || (!one.IsInFile && IsEntity(one))));
 
     public void AddStored(ValueView value)
@@ -50,7 +50,7 @@ internal sealed class ImportComparison(IEnumerable<string> knownClasses)
         var entityId = EntityOf(value, out var name);
         var entity = entities.GetValueOrDefault(entityId) ?? new(name);
         entities[entityId] = entity;
-        if (unmatched.TryAdd(Digest(value.Key, value.Name), Digest(value.Bytes)) && IsFact(value.Name))
+        if (unmatched.TryAdd(Digest(value.Key, value.Name), Digest(value.Bytes)) && IsFact(value))
             entity.Facts++;
         if (KeyCollections.TreeOf(value) is { } tree)
             trees[Digest(value.Key, tree)] = entity;
@@ -60,7 +60,7 @@ internal sealed class ImportComparison(IEnumerable<string> knownClasses)
 
     public void AddImported(ValueView value)
     {
-        if (CheckpointOf(value) is { } checkpoint && epochs.TryGetValue(value.Key, out var epoch))
+        if (CheckpointOf(value) is { } checkpoint && epochs.Remove(value.Key, out var epoch))
             HasReadOnItsOwn |= epoch != checkpoint.Epoch;
         if (entities.GetValueOrDefault(EntityOf(value, out _)) is not { } entity)
         {
@@ -74,12 +74,12 @@ internal sealed class ImportComparison(IEnumerable<string> knownClasses)
         if (!unmatched.Remove(id, out var content))
         {
             // A timer that is gone has fired or was cancelled.
-            entity.GetsValuesBack |= IsFact(value.Name) || ValueKinds.Of(value.Name) is ValueKind.Timer;
+            entity.GetsValuesBack |= IsFact(value) || ValueKinds.Of(value.Name) is ValueKind.Timer;
             return;
         }
 
         overwritten.Add(id);
-        if (content == Digest(value.Bytes) && IsFact(value.Name))
+        if (content == Digest(value.Bytes) && IsFact(value))
             entity.Facts--;
     }
 
@@ -99,13 +99,13 @@ internal sealed class ImportComparison(IEnumerable<string> knownClasses)
 
     /// <summary>Whether others can depend on a value. The rest changes while an entity is not used, or is covered by
     /// the value that refers to it.</summary>
-    private static bool IsFact(string name) => ValueNames.Parse(name) switch
+    private static bool IsFact(ValueView value) => ValueNames.Parse(value.Name) switch
     {
         null => true,
         (NoClass, var kind, _) => kind is ValueKind.Request,
-        var (_, kind, _) => !IsEventCounter(name) && kind is not
-            (ValueKind.Timer or ValueKind.Change or ValueKind.Idle or ValueKind.Slot or ValueKind.Reply
-            or ValueKind.Draft),
+        (_, ValueKind.Timer, _) => !IsOfTheCluster(value),
+        var (_, kind, _) => !IsEventCounter(value.Name) && kind is not
+            (ValueKind.Change or ValueKind.Idle or ValueKind.Slot or ValueKind.Reply or ValueKind.Draft),
     };
 
     /// <summary>What a projection's target has, and what the running build declares, is no content of an entity.

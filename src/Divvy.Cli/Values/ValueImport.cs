@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Divvy.Cli.Admin;
 using Divvy.Commands.Output;
 using Divvy.Coordination.Admin;
@@ -29,11 +30,12 @@ internal sealed class ValueImport(AdminCall call, TransferRun run)
         await TransferRun.CheckAsync(call, cancel);
         await using var copy = input.CanSeek ? null : await ValueFiles.CopyAsync(input, path, cancel);
         var work = pauses ? new PendingWork(call.Namespace, DateTimeOffset.UtcNow) : null;
+        var name = await NameOfAsync(path, copy ?? input, cancel);
         var file = new ImportFile(copy ?? input, ValueFiles.NameOf(path), work);
         var pause = pauses ? await ImportPause.BeginAsync(call, cancel) : null;
         var run = new TransferRun(call.Console, "Imported", timeout, TimeProvider.System);
         var import = new ValueImport(call, run);
-        await import.WriteAsync(file, Path.GetFileName(ValueFiles.NameOf(path)), options, pause, cancel);
+        await import.WriteAsync(file, name, options, pause, cancel);
         if (pause?.KeepsWrites == true)
             call.Note("The writes stay paused. To allow them, resume the namespace.");
         var skipped = import.expired == 0 ? "" : $", and skipped {TransferRun.Values(import.expired)} that had expired";
@@ -49,6 +51,20 @@ internal sealed class ValueImport(AdminCall call, TransferRun run)
                     + $" Check that its source had {TransferRun.Values(file.Count)}.{AdviceFor(file, options)}",
                 CancellationToken.None);
         }
+    }
+
+    /// <summary>An import with the same name ends the pause of an unfinished one, and a pipe has no name of its own.
+    /// </summary>
+    private static async Task<string> NameOfAsync(string path, Stream content, CancellationToken cancel)
+    {
+        var name = Path.GetFileName(ValueFiles.NameOf(path));
+        if (ValueFiles.NameOf(path) == path)
+            return name;
+        var start = content.Position;
+        content.Position = 0;
+        var hash = await SHA256.HashDataAsync(content, cancel);
+        content.Position = start;
+        return $"{name} ({Convert.ToHexStringLower(hash)[..8]})";
     }
 
     private static string AdviceFor(ImportFile file, ImportOptions options) =>

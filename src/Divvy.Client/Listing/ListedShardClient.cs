@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Divvy.Client.Servers;
 using Divvy.Core.Identity;
 using Divvy.Rpc;
@@ -17,6 +18,9 @@ public sealed class ListedShardClient
     private readonly ListedShardClientOptions options;
     private readonly TimeProvider time;
     private readonly ServerRotation rotation;
+
+    /// <summary>For each shard, the revision that the last write with an unknown outcome was to replace.</summary>
+    private readonly ConcurrentDictionary<ShardId, long> unanswered = [];
 
     /// <param name="space">The namespace.</param>
     /// <param name="servers">The server channels. The client does not dispose them.</param>
@@ -112,17 +116,19 @@ public sealed class ListedShardClient
     {
         var request = Request(owner, shard, generation, state, replaced);
         var response = await CallAsync(
-            $"write the state of shard {shard}", ShardingMethods.WriteShardState, request, cancellationToken)
-            .ConfigureAwait(false);
+            $"write the state of shard {shard}", ShardingMethods.WriteShardState, request, cancellationToken,
+            noteUnknownOutcome: () => unanswered[shard] = replaced).ConfigureAwait(false);
         var write = StateWrite.From(response);
+        if (write.Outcome == StateWriteOutcome.Changed && !write.Present.Span.SequenceEqual(state.Span))
+            return write;
         // What is there instead may be what an attempt wrote whose answer was lost.
-        return write.Outcome == StateWriteOutcome.Changed && write.Present.Span.SequenceEqual(state.Span)
+        return unanswered.TryRemove(KeyValuePair.Create(shard, replaced)) && write.Outcome == StateWriteOutcome.Changed
             ? write with { Outcome = StateWriteOutcome.Written }
             : write;
     }
 
     /// <summary>Marks a shard as finished, so that it is no longer assigned. Its name and last state are kept. Its
-    /// children are added in the same transaction.</summary>
+    /// children, at most 16, are added in the same transaction.</summary>
     /// <exception cref="ListedShardException">The call was rejected or timed out. The outcome is unknown.</exception>
     public async Task<StateWrite> FinishAsync(
         SessionRef owner,
@@ -187,7 +193,8 @@ public sealed class ListedShardClient
         string what,
         RpcMethod<TRequest, TResponse> method,
         TRequest request,
-        CancellationToken cancellationToken)
+        CancellationToken cancellationToken,
+        Action? noteUnknownOutcome = null)
         where TRequest : class, IMessage<TRequest>, new()
         where TResponse : class, IMessage<TResponse>, new()
     {
@@ -204,14 +211,17 @@ public sealed class ListedShardClient
             }
             catch (RpcException failure) when (MayBeTriedAgain(failure.Code))
             {
+                noteUnknownOutcome?.Invoke();
                 last = failure;
             }
             catch (RpcException refusal)
             {
                 throw new ListedShardException($"cannot {what} in namespace {space}: {refusal.Detail}", refusal);
             }
-            catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+            catch (OperationCanceledException)
             {
+                noteUnknownOutcome?.Invoke();
+                cancellationToken.ThrowIfCancellationRequested();
                 throw Unanswered(what, last);
             }
             await Task.Delay(rotation.MoveOn(chosen, attempt), time, both.Token)

@@ -10,4 +10,7 @@ internal sealed record PauseHold(long Id, bool Writes, long? UntilMs = null, str
     /// <summary>The <see cref="UntilMs"/> of an import that has changed some values, and has not finished. The values
     /// are then a mix of two states (D10).</summary>
     public const long UntilImported = long.MaxValue;
+
+    /// <summary>The Unix time at which its import has last shown that it runs; null: it is of none.</summary>
+    public long? SeenMs { get; init; }
 }

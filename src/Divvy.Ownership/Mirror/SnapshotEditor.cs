@@ -24,7 +24,7 @@ internal sealed class SnapshotEditor(StoreLayout layout, Action<string, string> 
             }
             if (NeedsLease(key))
             {
-                leaseless = change is { IsDelete: false, Kv.Lease: 0 }
+                leaseless = !change.IsDelete && IsCopyWithoutLease(key, change.Kv)
                     ? leaseless.Add(change.Key)
                     : leaseless.Remove(change.Key);
             }
@@ -55,7 +55,7 @@ internal sealed class SnapshotEditor(StoreLayout layout, Action<string, string> 
         foreach (var kv in everything)
         {
             var key = layout.Parse(kv.Key);
-            if (kv.Lease == 0 && NeedsLease(key))
+            if (NeedsLease(key) && IsCopyWithoutLease(key, kv))
                 leaseless = leaseless.Add(kv.Key);
             if (key.Kind != StoreKeyKind.Unknown)
                 Open(editors, StoreSnapshot.Empty, key.Namespace).Put(key, kv);
@@ -72,6 +72,11 @@ internal sealed class SnapshotEditor(StoreLayout layout, Action<string, string> 
     }
 
     private static bool NeedsLease(in StoreKey key) => key.Kind is StoreKeyKind.Leader or StoreKeyKind.Service;
+
+    /// <summary>Another application can have keys with the same beginning, which must stay.</summary>
+    private static bool IsCopyWithoutLease(in StoreKey key, Kv kv) => kv.Lease == 0 && (key.Kind == StoreKeyKind.Leader
+        ? StoreCodec.TryDecode(kv.Value.Span, out LeaderRecord? leader, out _) && leader.Server is [_, ..]
+        : StoreCodec.TryDecode(kv.Value.Span, out ServiceRecord? service, out _) && service.Session is [_, ..]);
 
     private NamespaceEditor Open(
         SortedDictionary<string, NamespaceEditor> editors, StoreSnapshot before, string name)

@@ -109,6 +109,22 @@ public sealed partial class ScheduledBackupTests
     }
 
     [InstalledFact("helm", "initdb")]
+    public async Task CronJob_OfAnotherSchemaWithValues_KeepsTheLastDumpOfTheFormerOne()
+    {
+        await using var postgres = new Postgres();
+        await postgres.InitializeAsync();
+        await using var site = new BillingSite(postgres, hasDisk: false);
+        await RenderAsync(site, "nodes.discovery=database");
+        await site.StartWithDueTimerAsync();
+        await site.RunAsync("sh backup.sh; mv divvy-*.dump divvy-20010101T000000Z.dump; cp divvy-2001010{1,2}T000000Z.dump");
+        await postgres.AskAsync("UPDATE divvy.identity SET id = gen_random_uuid()");
+
+        (await site.RunAsync("BACKUP_KEEP=1 sh backup.sh")).ShouldContain("the last file of a former cluster");
+
+        (await site.RunAsync("ls divvy-2001*.dump")).ShouldBe("divvy-20010102T000000Z.dump");
+    }
+
+    [InstalledFact("helm", "initdb")]
     public async Task CronJob_WithAFormerPrimaryAmongItsHosts_DumpsThePromotedServer()
     {
         await using var former = new Postgres();

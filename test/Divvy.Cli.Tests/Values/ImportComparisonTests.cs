@@ -39,5 +39,28 @@ public sealed class ImportComparisonTests
         comparison.HasReadOnItsOwn.ShouldBe(expected);
     }
 
+    [Fact]
+    public void Timer_ThatHasAdvanced_TakesItsEntityBack()
+    {
+        var comparison = new ImportComparison([]);
+        comparison.AddStored(ValueOf("a", "~divvy/Saver/timer/pay", new StoredTimer { OriginTicks = 2 }.ToByteArray()));
+
+        comparison.AddImported(ValueOf("a", "~divvy/Saver/timer/pay", new StoredTimer { OriginTicks = 1 }.ToByteArray()));
+
+        comparison.CountTakenBack().ShouldBe(1);
+    }
+
+    [Fact]
+    public void TimerOrUsedCheckpoint_ThatTheFileLacks_IsAnOther()
+    {
+        var comparison = new ImportComparison([]);
+
+        comparison.AddStored(ValueOf("h", "~divvy/Hold/timer/expiry", new StoredTimer().ToByteArray()));
+        comparison.AddStored(ValueOf("j", "~divvy/Audit/timer/nightly", new StoredTimer { IsJob = true }.ToByteArray()));
+        comparison.AddStored(ValueOf("log/0", SourceCheckpoint.Name, new SourceCheckpoint { Newest = new() }.ToByteArray()));
+
+        comparison.CountOthers().ShouldBe(2);
+    }
+
     private static ValueView ValueOf(string key, string name, byte[] bytes) => new(key, bytes, name);
 }

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Divvy.Commands.Output;
 using Divvy.Entities;
 using Divvy.TestKit;
@@ -91,6 +92,7 @@ public sealed class WholeImportTests
     }
 }
 
+[SuppressMessage("Divvy", "DIVVY016", Justification = "Tests choose the names.")]
 public sealed class Shelf : Entity
 {
     /// <summary>Returns how many items it can read afterwards.</summary>

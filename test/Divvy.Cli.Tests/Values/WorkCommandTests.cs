@@ -197,7 +197,7 @@ public sealed class WorkCommandTests(Postgres postgres) : IClassFixture<Postgres
         await SeeAsync(cluster, "entities status", "incomplete: PostgreSQL lacks the index entries_work");
 
         (await box.CountAsync()).ShouldBe(0);
-        var guide = await File.ReadAllTextAsync(Path.Combine(Checkout.Root, "docs/guides/postgresql.md"));
+        var guide = await File.ReadAllTextAsync(Path.Combine(Checkout.Root, "docs/operate/upgrades.md"));
         await postgres.AskAsync(Regex.Match(guide, "CREATE INDEX CONCURRENTLY IF NOT EXISTS entries_work [^;]+").Value.Replace("divvy.entries", "unindexed.entries"));
         await SeeAsync(cluster, "entities status", "^Nothing is parked");
     }

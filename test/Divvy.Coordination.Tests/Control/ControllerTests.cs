@@ -85,13 +85,16 @@ public sealed class ControllerTests(StoreFixture stores) : IClassFixture<StoreFi
         var (leader, session) = ($"{layout.Election(TestCluster.Space)}/1", layout.Service(TestCluster.Space, new InstanceId("a")));
 
         await store!.PutAsync(leader, StoreCodec.Encode(new LeaderRecord("gone")));
-        await store.PutAsync(session, "{}"u8.ToArray());
+        var foreign = layout.Service("api", new InstanceId("other"));
+        await store.PutAsync(foreign, """{"Address":"10.0.0.1:80"}"""u8.ToArray());
+        await store.PutAsync(session, StoreCodec.Encode(new ServiceRecord { Address = "http://a", Session = "1" }));
         await cluster.First.Server.EnsureNamespaceAsync(TestCluster.Space, new NamespaceConfig { Shards = 2 });
 
         await cluster.First.Log.WaitForAsync($"Deleted {leader}, which had no lease");
         await cluster.First.Log.WaitForAsync($"Deleted {session}, which had no lease");
         await cluster.JoinAsync("a");
         await cluster.SettledAsync(2);
+        (await store.GetAsync(EtcdRange.Key(foreign))).Items.ShouldHaveSingleItem();
     }
 
     [Fact]

@@ -110,7 +110,7 @@ public sealed class ListedShardsTests(StoreFixture stores) : IClassFixture<Store
         stale.Outcome.ShouldBe(StateWriteOutcome.Changed);
         stale.StateRevision.ShouldBe(first.StateRevision);
         stale.Present.ToArray().ShouldBe("1"u8.ToArray());
-        repeated.Outcome.ShouldBe(StateWriteOutcome.Written, "it is there already");
+        repeated.Outcome.ShouldBe(StateWriteOutcome.Changed, "another writer may have computed the same state");
         repeated.StateRevision.ShouldBe(first.StateRevision);
         second.Outcome.ShouldBe(StateWriteOutcome.Written);
 

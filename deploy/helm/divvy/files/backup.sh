@@ -68,6 +68,15 @@ count_store() {
   $divvy store snapshot status "$1" | awk '$1 == "values" { count = $2 } END { print count + 0 }'
 }
 
+# These print what the data of a file belongs to. An empty directory or a new schema gets another.
+origin_store() {
+  $divvy store snapshot status "$1" | awk '$1 == "cluster" { print $2 }'
+}
+
+origin_postgresql() {
+  pg_restore --data-only --table identity --file - "$1" | awk 'copy { print; exit } /^COPY / { copy = 1 }'
+}
+
 check_store() {
   case $summary in
     *"values     0 (those of"*) fail "$PWD/$1 is saved, but the values are in a database. Set BACKUP_ENGINE to postgresql" ;;
@@ -88,6 +97,14 @@ check_postgresql() {
   settings=$(pg_restore --file - --use-list /dev/null "$1")
   printf 'BEGIN;\n%s\nROLLBACK;\n' "$settings" | psql --no-password -Xq -v ON_ERROR_STOP=1 >/dev/null ||
     fail "$PWD/$1 is saved, but this server could not restore it. Use the pg_dump of the server's own version"
+}
+
+# Whether the new file, or another that is later than a file, has an origin.
+has_later_file() {
+  for later in "$name" $(printf '%s\n' divvy-????????T??????Z."$suffix" | awk -v file="$1" '$0 > file'); do
+    [ "$("origin_$BACKUP_ENGINE" "$later" 2>/dev/null)" != "$2" ] || return 0
+  done
+  return 1
 }
 
 case ${BACKUP_KEEP:-} in '' | 0* | *[!0-9]*) fail "BACKUP_KEEP must be a number from 1" ;; esac
@@ -116,5 +133,14 @@ if [ -n "$outdated" ] && [ "$("count_$BACKUP_ENGINE" "$name")" = 0 ]; then
       fail "$PWD/$name is saved, but has no values, while $file has some. If they were deleted on purpose, delete that file"
   done
 fi
-echo "$outdated" | xargs rm -f
+
+# The last file of a former cluster stays, because the present one may have started empty by mistake.
+for file in $outdated; do
+  origin=$("origin_$BACKUP_ENGINE" "$file" 2>/dev/null)
+  if [ -n "$origin" ] && ! has_later_file "$file" "$origin"; then
+    echo "Kept $PWD/$file, the last file of a former cluster. Delete it when you no longer need it"
+  else
+    rm -f "$file"
+  fi
+done
 echo "Saved and verified $PWD/$name"

@@ -2,6 +2,7 @@
 {{- define "divvy.check" -}}
 {{- $replicas := int .Values.replicas -}}
 {{- if not .Values.image }}{{ fail "set image: your service's for nodes, or that of src/Divvy.Cli for servers" }}{{ end -}}
+{{- if and .Release.IsInstall (not (regexMatch "^[a-z][-a-z0-9]{0,44}$" .Release.Name)) }}{{ fail "the release's name must begin with a letter, and have at most 45 letters, digits and hyphens" }}{{ end -}}
 {{- if hasKey (.Values.podLabels | default dict) "app" }}{{ fail "podLabels.app: the chart selects its pods by this label. Use another one, such as app.kubernetes.io/name" }}{{ end -}}
 {{- if eq .Values.mode "nodes" -}}
   {{- if gt (int .Values.shards) 500 }}{{ fail "shards: nodes support at most 500" }}{{ end -}}

@@ -23,6 +23,9 @@ spec:
         - podSelector: {matchLabels: {app: {{ $name }}}}
         - podSelector: {matchLabels: { {{- $name }}-client: "true"}}
         - namespaceSelector: {matchLabels: { {{- $name }}-client: "true"}}
+    - ports: [{port: 2379}]
+      from:
+        - podSelector: {matchLabels: { {{- $name }}-router: "true"}}
     {{- else }}
     - ports: [{port: 2379}, {port: 8080}]
       from:

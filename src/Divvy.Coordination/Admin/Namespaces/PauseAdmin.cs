@@ -14,6 +14,9 @@ internal sealed class PauseAdmin(AdminServices services)
     private const int MaxMs = 3_600_000;
     private const int MaxFileName = 255;
 
+    /// <summary>A running import renews its pause every 10 s.</summary>
+    private const int ImportSilenceMs = 25_000;
+
     private readonly NamespaceAdmin namespaces = new(services);
 
     /// <exception cref="AdminException">400: the duration is invalid. 409: the pause to renew has ended.</exception>
@@ -60,16 +63,29 @@ internal sealed class PauseAdmin(AdminServices services)
     private static PauseHold Find(string name, List<PauseHold> holds, long id) =>
         holds.Find(hold => hold.Id == id) ?? throw AdminException.Conflict($"the pause {id} of {name} has ended");
 
+    /// <summary>Two imports would mix their files, and an export would present a mix as one moment.</summary>
+    private static void RejectBesideImport(string name, List<PauseHold> holds, string? file, long nowMs)
+    {
+        if (file is null && UnfinishedImport.Find(name, holds) is var (problem, remedy))
+            throw AdminException.Conflict($"{problem}: {remedy}");
+        var other = holds.Find(hold => hold.Import != file && nowMs - hold.SeenMs < ImportSilenceMs);
+        if (file is not null && other is not null)
+            throw AdminException.Conflict($"the import of {other.Import} into {name} is running: wait, or stop it");
+    }
+
     private async Task<PauseView> PauseAsync(
         string name, PauseRequest request, string? file, CancellationToken cancellationToken)
     {
         if (request.ForMs is < 1 or > MaxMs)
             throw AdminException.BadRequest($"forMs is {request.ForMs}; it must be 1 to {MaxMs}");
-        var untilMs = services.Time.GetUtcNow().ToUnixTimeMilliseconds() + request.ForMs;
+        var nowMs = services.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        var untilMs = nowMs + request.ForMs;
         PauseHold hold = null!;
         await UpdateAsync(name, holds =>
         {
             var named = request.Id is { } id ? Find(name, holds, id) : null;
+            if (named is null && untilMs is not null && request.Writes)
+                RejectBesideImport(name, holds, file, nowMs);
             var replaced = untilMs is null ? holds.Find(other => other.UntilMs is null) : null;
             var keepsWrites = named is null && replaced is { Writes: true };
             hold = named is { UntilMs: PauseHold.UntilImported } ? named
@@ -80,7 +96,7 @@ internal sealed class PauseAdmin(AdminServices services)
                 holds.RemoveAll(other => other.Import == file && other.UntilMs != PauseHold.UntilImported);
             if (holds.Count >= MaxHolds)
                 throw AdminException.Conflict($"{name} has {MaxHolds} pauses already: wait until one has ended");
-            holds.Add(hold);
+            holds.Add(hold.Import is null ? hold : hold with { SeenMs = nowMs });
         }, cancellationToken).ConfigureAwait(false);
         return Get(name, hold.Id);
     }

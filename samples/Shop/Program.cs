@@ -18,7 +18,7 @@ builder.Services.ConfigureHttpJsonOptions(json => json.SerializerOptions.Convert
 var app = builder.Build();
 await AdminContext.CreateAsync(app.Services);
 
-app.MapPut("/stock/{sku}", (string sku, int count, int cents, EntityClient entities) =>
+app.MapPost("/stock/{sku}", (string sku, int count, int cents, EntityClient entities) =>
     entities.Get<Stock>(sku).RefillAsync(count, cents));
 app.MapGet("/stock/{sku}", (string sku, EntityClient entities) => entities.Get<Stock>(sku).ShowAsync());
 app.MapPost("/carts/{customer}/items", (string customer, string sku, int count, EntityClient entities) =>

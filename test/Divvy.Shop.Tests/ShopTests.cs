@@ -40,8 +40,8 @@ public sealed class ShopTests : IAsyncLifetime
         });
         cluster.ReplaceEffect<Payments>(nameof(Payments.Refund), (Guid charge) => { charges[charge] = 0; });
         client = cluster.CreateClient();
-        await client.PutAsync("/stock/tea?count=10&cents=300", null);
-        await client.PutAsync("/stock/cup?count=1&cents=500", null);
+        await client.PostAsync("/stock/tea?count=10&cents=300", null);
+        await client.PostAsync("/stock/cup?count=1&cents=500", null);
     }
 
     public async Task DisposeAsync()

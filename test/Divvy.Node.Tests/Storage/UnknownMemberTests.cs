@@ -58,9 +58,22 @@ public sealed partial class UnknownMemberTests : IAsyncLifetime
     {
         await StoreAsync("{'left':{'a':1,'b':1,'x':1},'right':{'a':2,'b':2,'x':2},'past':[]}");
 
-        await store.UpdateAsync<Beds<Point>>("k", beds => new(beds!.Right, new(3, 3), [beds.Left]));
+        await store.UpdateAsync<Beds<Point?>>("k", beds => new(null, beds!.Right, [beds.Left]));
 
-        StoredShouldBe("{'left':{'a':2,'b':2,'x':2},'right':{'a':3,'b':3},'past':[{'a':1,'b':1,'x':1}]}");
+        StoredShouldBe("{'left':null,'right':{'a':2,'b':2,'x':2},'past':[{'a':1,'b':1,'x':1}]}");
+    }
+
+    [Fact]
+    public async Task Update_ThatMayMoveStructsOrChangeThemInPlace_IsRejected()
+    {
+        const string Stored = "{'left':{'a':1,'b':1,'x':1},'right':{'a':2,'b':2,'x':2},'past':[]}";
+        await StoreAsync(Stored);
+
+        var failure = await Should.ThrowAsync<ShardStoreException>(
+            async () => await store.UpdateAsync<Beds<Point>>("k", beds => new(beds!.Right, new(3, 3), [beds.Left])));
+
+        failure.Failure.ShouldBe(ShardStoreFailure.Unreadable);
+        StoredShouldBe(Stored);
     }
 
     [Fact]

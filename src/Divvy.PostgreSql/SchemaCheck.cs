@@ -18,7 +18,7 @@ internal sealed class SchemaCheck(Statements sql, NpgsqlConnection connection)
             SELECT EXISTS (SELECT FROM pg_catalog.pg_class WHERE relnamespace = n.oid AND relname = 'migrations'),
                 EXISTS (SELECT FROM pg_catalog.pg_proc WHERE pronamespace = n.oid AND proname = 'claim_range'),
                 EXISTS (SELECT FROM pg_catalog.pg_proc WHERE pronamespace = n.oid AND proname = 'claim_range'
-                    AND strpos(prosrc, $2 || '.') = 0)
+                    AND strpos(prosrc, ' ' || $2 || '.') = 0 AND strpos(prosrc, ' ' || $1 || '.') = 0)
             FROM pg_catalog.pg_namespace n WHERE nspname = $1
             """,
             row => (HasTables: row.GetBoolean(0), HasFunctions: row.GetBoolean(1), IsRenamed: row.GetBoolean(2)),

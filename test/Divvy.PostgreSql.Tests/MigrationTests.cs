@@ -36,6 +36,16 @@ public sealed partial class MigrationTests(Postgres postgres) : IClassFixture<Po
     }
 
     [InstalledFact("initdb")]
+    public async Task Start_OnARenamedSchema_IsRejected()
+    {
+        var former = $"former_{schema.Name}";
+        await postgres.AskAsync(PostgreSqlSchema.GetScript(former));
+        await postgres.AskAsync($"ALTER SCHEMA {former} RENAME TO {schema.Name}");
+
+        await Owners.FailsAsync(StartAsync(postgres.Connection), ShardStoreFailure.Refused, "has been renamed");
+    }
+
+    [InstalledFact("initdb")]
     public async Task Start_OfSeveralInstances_AddsKeysThatAnEarlierReleaseCannotDrop()
     {
         foreach (var version in new[] { 1, 2 })

@@ -148,4 +148,7 @@ spec:
         - namespaceSelector: {matchLabels: {game-client: "true"}}
     - ports: [{port: 2379}]
       from:
+        - podSelector: {matchLabels: {game-router: "true"}}
+    - ports: [{port: 2379}]
+      from:
         - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}

@@ -94,5 +94,8 @@ public sealed class ManifestTests
         Dictionary<string, string> client = new() { ["divvy-client"] = "true", ["game-client"] = "true" };
         servers.Admits(client, "raft").ShouldBeFalse();
         nodes.Admits(client, "raft").ShouldBeFalse();
+        Dictionary<string, string> router = new() { ["game-router"] = "true" };
+        nodes.Admits(router, "admin").ShouldBeTrue();
+        nodes.Admits(router, "raft").ShouldBeFalse();
     }
 }

@@ -90,5 +90,21 @@ public sealed class OpenPortTests
         }
     }
 
+    [Fact]
+    public async Task Verdict_ForAUserWhoSeesNoNamespace_IsNo()
+    {
+        await using var server = await GuardedServer.StartAsync(options => options.Namespace = "game");
+
+        await Eventually.Until(async () => (await AskAsync()).Sentence.Contains("you may see none of"), "the namespace exists");
+
+        (await AskAsync()).Answer.ShouldBe(DeployVerdict.No);
+
+        async Task<DeployVerdict> AskAsync()
+        {
+            using var response = await server.Http.SendAsync(server.Request("admin:other", "GET", "/api/v1/safety"));
+            return (await response.Content.ReadFromJsonAsync<DeployVerdict>())!;
+        }
+    }
+
     private static ListenAddress Address(string text) => ListenAddress.TryParse(text, out var address, out var error) ? address : throw new FormatException(error);
 }

@@ -25,7 +25,7 @@ internal sealed class SafetyAdmin(AdminServices services)
         var store = await ProbeAsync(cancellationToken).ConfigureAwait(false);
         var (spaces, history) = (SpacesOf(caller, name), new HistoryReader(services.History));
         if (name is null && spaces.Count == 0 && FindHidden(caller).Any())
-            throw Hidden("you may see none of the namespaces");
+            return Unknown("deploy", "you may see none of the namespaces");
         var failures = from space in spaces
                        from failing in history.FindFailing(services.Mirror.Current.Get(space.Name))
                        select (space.Name, failing);
@@ -41,8 +41,7 @@ internal sealed class SafetyAdmin(AdminServices services)
     }
 
     /// <summary>The same for stopping the instances, servers or members in a comma-separated list.</summary>
-    /// <exception cref="AdminException">400: the list is empty. 403: an instance serves a namespace that the caller may
-    /// not see. 404: a name is unknown.</exception>
+    /// <exception cref="AdminException">400: the list is empty. 404: a name is unknown.</exception>
     public async Task<DeployVerdict> JudgeStopAsync(
         Caller caller, string? name, string? list, CancellationToken cancellationToken)
     {
@@ -52,7 +51,7 @@ internal sealed class SafetyAdmin(AdminServices services)
             throw AdminException.BadRequest("names is missing: list instances, servers or members, as in names=a,b");
         var store = await ProbeAsync(cancellationToken).ConfigureAwait(false);
         if (name is null && FindHidden(caller).Any(space => space.Instances.Keys.Any(one => names.Contains(one.Value))))
-            throw Hidden("it serves a namespace that you may not see");
+            return Unknown($"stop {NameList.Of([.. names])}", "that affects a namespace which you may not see");
         var judge = new StopCheck(store, SpacesOf(caller, name), names);
         // While the store fails, the answer is no, and the list of names may be incomplete.
         if (store.Failure is null && names.Except(judge.Known).ToList() is { Count: > 0 } unknown)
@@ -64,8 +63,8 @@ internal sealed class SafetyAdmin(AdminServices services)
         return judge.Judge();
     }
 
-    private static AdminException Hidden(string reason) =>
-        new(403, "Forbidden", $"{reason}, so a yes would mean nothing: use a token with the role monitor for it");
+    private static DeployVerdict Unknown(string action, string reason) => DeployCheck.Conclude(
+        [new(DeployVerdict.No, $"{reason}, so use a token with the role monitor there")], action, whySafe: "");
 
     private IEnumerable<NamespaceSnapshot> FindHidden(Caller caller)
     {

@@ -59,7 +59,8 @@ internal sealed class ShardConsumer
         TimeProvider time,
         ILogger logger)
     {
-        (this.term, this.leases) = (term, leases);
+        this.term = term;
+        this.leases = leases;
         (this.options, this.time, this.logger) = (options, time, logger);
         machine = new(options.Poison);
         reports = new(term, options, logger);

@@ -121,11 +121,13 @@ public sealed class DisklessNodeTests(Postgres postgres) : IClassFixture<Postgre
         await postgres.AskAsync($"""
             CREATE ROLE {schema} SUPERUSER LOGIN PASSWORD 'old'; CREATE ROLE {schema}_next SUPERUSER LOGIN PASSWORD 'new'
             """);
+        // Another user owns the tables. Reassigning them locks each in turn, which can deadlock with a running node.
+        await (await StartAsync()).StopAsync();
         var node = await StartAsync($"Store:ConnectionString={ConnectionWith("old")}");
         (await node.AddAsync()).ShouldBe(1);
 
         node.Configuration["Divvy:Store:ConnectionString"] = $"{ConnectionWith("new")};Username={schema}_next";
-        await postgres.AskAsync($"REASSIGN OWNED BY {schema} TO {schema}_next; DROP OWNED BY {schema}; DROP ROLE {schema}");
+        await postgres.AskAsync($"DROP ROLE {schema}");
 
         (await node.AddAsync()).ShouldBe(2);
     }

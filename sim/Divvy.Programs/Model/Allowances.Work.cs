@@ -44,11 +44,16 @@ internal static partial class Allowances
         && runs.Any(run => run is { Role: Role.Timer, IsCommitted: false } && run.Uses(Op.Call, Op.Keyed, Op.Peek));
 
     /// <summary>E34: an occurrence that was due still runs after its timer was replaced. The commit decides that, which in real
-    /// time comes a little after the end of the block.</summary>
+    /// time comes a little after the end of the block. It also waits for the calls that the block has not awaited.</summary>
     public static bool WasDueWhenReplaced(this Work timer, Run run)
     {
         var margin = timer.History.ClockError + (timer.History.HasVirtualTime ? TimeSpan.Zero : commitDelay);
-        if (timer.ReplacedBy is not { } setter || run.Id <= setter.Id || !(run.Start.DueAt <= setter.EndedByClock + margin))
+        if (timer.ReplacedBy is not { } setter || run.Id <= setter.Id)
+            return false;
+        var callees = timer.History.Runs.Where(callee => callee.Role == Role.Call && callee.Id > setter.Id && callee.Id < run.Id)
+            .Where(callee => setter.OwnInstructions.Exists(one => one.Path == callee.Cause) && callee.Ended > setter.Ended);
+        var waited = callees.Select(callee => callee.Ended - setter.Ended + commitDelay).DefaultIfEmpty().Max();
+        if (!(run.Start.DueAt <= setter.EndedByClock + waited + margin))
             return false;
         // One that was parked by then is an operator's retry.
         var earlier = timer.Attempts.FindAll(other => other.Cause == run.Cause && other.Id < setter.Id);

@@ -24,6 +24,9 @@ internal static class ChildRows
         var stored = navigations.ConvertAll(one => (one.Entry, ChildrenOf(one.Entry)));
         var parts = PartsOf(row.Context, row.Entity);
         probe.Run(navigations, map);
+        var kept = DescendantsOf(row.Context, row.Entity).Select(one => one.Child).Append(row.Entity)
+            .ToHashSet(ReferenceEqualityComparer.Instance);
+        RequireParts(navigations.Where(one => !kept.Contains(one.Entry.EntityEntry.Entity)), probe);
         parts.ExceptWith(PartsOf(row.Context, row.Entity));
         Remove(row.Context, parts);
         foreach (var (navigation, before) in stored)
@@ -38,10 +41,36 @@ internal static class ChildRows
     }
 
     /// <summary>Removes a row, and the children that mean nothing without it.</summary>
-    public static void RemoveWithParts(DbContext context, object row)
+    public static void RemoveWithParts(DbContext context, object row, NavigationProbe probe)
     {
+        RequireParts(NavigationsBelow(context.Entry(row)), probe);
         Remove(context, PartsOf(context, row));
         context.Remove(row);
+    }
+
+    /// <summary>The children and owned objects that a row has now, at any depth. It detects no changes.</summary>
+    public static List<(INavigation Navigation, object Child)> DescendantsOf(DbContext context, object row)
+    {
+        List<(INavigation Navigation, object Child)> all = [];
+        HashSet<object> seen = new([row], ReferenceEqualityComparer.Instance);
+        Visit(row, declared: null);
+        return all;
+
+        void Visit(object parent, IEntityType? declared)
+        {
+            var type = declared?.IsOwned() == true ? declared : context.Model.FindRuntimeEntityType(parent.GetType());
+            var navigations = type?.GetNavigations() ?? [];
+            foreach (var navigation in navigations.Where(one => !one.IsOnDependent && !one.IsShadowProperty()))
+            {
+                var value = navigation.GetGetter().GetClrValueUsingContainingEntity(parent);
+                foreach (var child in ChildrenOf(navigation, value))
+                {
+                    all.Add((navigation, child));
+                    if (seen.Add(child))
+                        Visit(child, navigation.TargetEntityType);
+                }
+            }
+        }
     }
 
     /// <summary>Marks the new children of a row as added, at any depth. Entity Framework takes a child that has its
@@ -110,8 +139,7 @@ internal static class ChildRows
             foreach (var navigation in navigations.Where(one => !one.IsOnDependent && !one.IsShadowProperty()))
             {
                 var key = navigation.ForeignKey;
-                var isPart = key is { DeleteBehavior: DeleteBehavior.ClientSetNull, DependentToPrincipal: null }
-                    && key.Properties.All(property => property.IsShadowProperty());
+                var isPart = IsOfPart(key);
                 var children = ChildrenOf(navigation, navigation.GetGetter().GetClrValueUsingContainingEntity(parent));
                 foreach (var child in isPart || key.IsRequired ? children.Where(seen.Add) : [])
                 {
@@ -121,6 +149,23 @@ internal static class ChildRows
                 }
             }
         }
+    }
+
+    private static bool IsOfPart(IForeignKey key) =>
+        key is { DeleteBehavior: DeleteBehavior.ClientSetNull, DependentToPrincipal: null }
+        && key.Properties.All(property => property.IsShadowProperty());
+
+    /// <summary>The database does not delete the parts of a removed row, so the batch starts again with them loaded.
+    /// </summary>
+    private static void RequireParts(IEnumerable<(NavigationEntry Entry, string Path)> ofRemoved, NavigationProbe probe)
+    {
+        var missing = ofRemoved.Where(one => !one.Entry.IsLoaded && LeadsToParts(one.Entry.Metadata, []));
+        probe.Used.UnionWith(missing.Select(one => (one.Path, false)));
+
+        static bool LeadsToParts(INavigationBase next, HashSet<INavigationBase> seen) =>
+            next is INavigation { ForeignKey: var key } && IsToChild(next) && seen.Add(next)
+            && (IsOfPart(key)
+                || (key.IsRequired && next.TargetEntityType.GetNavigations().Any(one => LeadsToParts(one, seen))));
     }
 
     /// <summary>Detecting changes meanwhile would track a new child beside the one that it replaces.</summary>

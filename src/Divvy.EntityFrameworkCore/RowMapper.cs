@@ -60,11 +60,12 @@ internal sealed class RowMapper<TState, TRow>(
             .ToHashSet(ReferenceEqualityComparer.Instance);
         using var lazily = ChildRows.NoteQueried(context, loaded);
         List<(EntityChange<TState> Change, TRow Row)> updated = [];
+        var owned = new OwnedObjects(context);
         foreach (var (one, id) in newer.Zip(ids))
         {
             var row = existing.GetValueOrDefault(id);
             if (rivals.GetValueOrDefault(one.Change.Key)?.Find(live.Contains) is not { } rival)
-                Apply(one, id, row, probe);
+                Apply(one, id, row, probe, owned);
             else if (!one.Change.IsDeleted)
                 throw KeySpellings.SharedRow(one.Change.Key, rival);
             if (row is not null && !one.Change.IsDeleted)
@@ -84,12 +85,12 @@ internal sealed class RowMapper<TState, TRow>(
         return run.Updated.ConvertAll(one => one.Change);
     }
 
-    private void Apply(NewerChange<TState> one, object id, TRow? existing, NavigationProbe probe)
+    private void Apply(NewerChange<TState> one, object id, TRow? existing, NavigationProbe probe, OwnedObjects owned)
     {
         if (one.Change.IsDeleted)
         {
             if (existing is not null)
-                ChildRows.RemoveWithParts(context, existing);
+                ChildRows.RemoveWithParts(context, existing, probe);
             return;
         }
 
@@ -99,13 +100,15 @@ internal sealed class RowMapper<TState, TRow>(
             update(row, one.Change.State);
             // A mapper can have copied a member of the state over it.
             rows.SetKey(row, id);
+            owned.Note(row);
             context.Add(row);
             return;
         }
 
         if (one.WasDeleted)
-            SoftDeletion.Undo(context.Entry(existing), context.Entry(rows.Create(id)));
+            SoftDeletion.Undo(context.Entry(existing), rows.Create(id));
         ChildRows.Update(context.Entry(existing), probe, () => rows.KeepKey(existing, Update));
+        owned.Note(existing);
 
         void Update() => update(existing, one.Change.State);
     }

@@ -15,6 +15,7 @@ internal sealed class RowProjection<TState, TRow>(
 
     public async Task ApplyAsync(IReadOnlyList<EntityChange<TState>> changes, CancellationToken cancellationToken)
     {
+        IdleTransactionLimit.ApplyTo(context);
         var updated = await mapper.MapAsync(changes, released: null, cancellationToken).ConfigureAwait(false);
         try
         {

@@ -33,6 +33,8 @@ internal sealed class RowSet<TRow>
         RejectUnusableConstructor();
     }
 
+    private bool IsPadded => key.ClrType == typeof(string) && key.FindRelationalTypeMapping()?.IsFixedLength == true;
+
     /// <summary>The primary key of an entity's row.</summary>
     /// <exception cref="FormatException">The entity's key is not of that type.</exception>
     public object IdOf(string entityKey)
@@ -42,6 +44,8 @@ internal sealed class RowSet<TRow>
             : Convert.ChangeType(entityKey, key.ClrType, CultureInfo.InvariantCulture);
         if (id is int or long && Convert.ToString(id, CultureInfo.InvariantCulture) != entityKey)
             throw KeySpellings.SharedRow(entityKey, $"{id}");
+        if (IsPadded && entityKey.EndsWith(' '))
+            throw KeySpellings.SharedRow(entityKey, entityKey.TrimEnd(' '));
         // Entity Framework would take it for unset, and generate another one.
         if (key.ValueGenerated != ValueGenerated.Never && id.Equals(key.Sentinel))
             throw new FormatException($"The key '{entityKey}' needs ValueGeneratedNever() on {key.Name}.");
@@ -62,7 +66,7 @@ internal sealed class RowSet<TRow>
         var found = query is null ? [] : await query.ToListAsync(cancellationToken).ConfigureAwait(false);
         foreach (var row in included.Any(one => one.IsLazy) ? found : [])
             await LoadLazyAsync(row, cancellationToken).ConfigureAwait(false);
-        return found.ToDictionary(row => context.Entry(row).Property(key).CurrentValue!);
+        return found.ToDictionary(row => WithoutPadding(context.Entry(row).Property(key).CurrentValue!));
     }
 
     /// <summary>Loads these navigations with the rows from now on.</summary>
@@ -100,6 +104,8 @@ internal sealed class RowSet<TRow>
         map();
         field?.SetValue(row, id);
     }
+
+    private object WithoutPadding(object id) => IsPadded ? ((string)id).TrimEnd(' ') : id;
 
     /// <summary>Loads what the mapping would load lazily. Unlike an include, that follows the query filters.</summary>
     private async Task LoadLazyAsync(TRow row, CancellationToken cancellationToken)

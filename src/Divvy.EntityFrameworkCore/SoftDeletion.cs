@@ -1,4 +1,5 @@
 using System.Linq.Expressions;
+using System.Reflection;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.Metadata;
@@ -11,17 +12,47 @@ namespace Divvy.EntityFrameworkCore;
 internal static class SoftDeletion
 {
     /// <summary>Gives the flags the values that they have in a new row.</summary>
-    public static void Undo(EntityEntry row, EntityEntry blank)
+    public static void Undo(EntityEntry row, object blank)
     {
         var filters = row.Metadata.GetRootType().GetDeclaredQueryFilters();
-        var filtered = filters.SelectMany(filter => FlagsIn(filter.Expression?.Body)).ToHashSet();
-        foreach (var property in blank.Properties.Where(one => IsFlag(one.Metadata, filtered)))
+        Undo(row, blank, [.. filters.SelectMany(filter => FlagsIn(filter.Expression?.Body))]);
+    }
+
+    private static void Undo(EntityEntry row, object? blank, HashSet<string> filtered)
+    {
+        foreach (var property in row.Metadata.GetFlattenedProperties().Where(one => IsFlag(one, filtered)))
         {
-            var isUnset = Equals(property.CurrentValue, property.Metadata.Sentinel);
-            var ofDatabase = isUnset ? property.Metadata.GetDefaultValue() : null;
-            row.Property(property.Metadata).CurrentValue = ofDatabase ?? property.CurrentValue;
+            var initial = blank is null || property.IsShadowProperty() ? property.Sentinel : ValueOf(property, blank);
+            var ofDatabase = Equals(initial, property.Sentinel) ? property.GetDefaultValue() : null;
+            var cell = row.Property(property);
+            if (!Equals(cell.CurrentValue, ofDatabase ?? initial))
+                cell.CurrentValue = ofDatabase ?? initial;
+        }
+
+        foreach (var reference in row.References.Where(one => one.Metadata.TargetEntityType.IsOwned()))
+        {
+            if (reference is { Metadata: INavigation { IsOnDependent: false }, TargetEntry: { } owned })
+                Undo(owned, blank is null ? null : ValueOf(reference.Metadata, blank), filtered);
         }
     }
+
+    private static object? ValueOf(IPropertyBase member, object row) =>
+        member.GetGetter().GetClrValueUsingContainingEntity(row);
+
+    /// <summary>C# has no constants such as <c>Guid.Empty</c>, so a static read-only field counts as one.</summary>
+    private static bool IsConstant(Expression value) => value switch
+    {
+        UnaryExpression cast => IsConstant(cast.Operand),
+        MemberExpression { Expression: null, Member: FieldInfo field } => field.IsInitOnly,
+        _ => value is ConstantExpression,
+    };
+
+    private static bool IsOfRow(Expression? owner) => owner switch
+    {
+        UnaryExpression cast => IsOfRow(cast.Operand),
+        MemberExpression member => IsOfRow(member.Expression),
+        _ => owner is ParameterExpression,
+    };
 
     private static bool IsFlag(IProperty property, HashSet<string> filtered) =>
         property.GetAfterSaveBehavior() == PropertySaveBehavior.Save
@@ -31,12 +62,10 @@ internal static class SoftDeletion
     {
         BinaryExpression { NodeType: ExpressionType.AndAlso or ExpressionType.OrElse } both =>
             FlagsIn(both.Left).Concat(FlagsIn(both.Right)),
-        BinaryExpression { Right: ConstantExpression or UnaryExpression { Operand: ConstantExpression } } comparison =>
-            FlagsIn(comparison.Left),
+        BinaryExpression comparison when IsConstant(comparison.Right) => FlagsIn(comparison.Left),
         UnaryExpression unary => FlagsIn(unary.Operand),
         MemberExpression { Member.Name: nameof(Nullable<>.HasValue) } nullable => FlagsIn(nullable.Expression),
-        MemberExpression { Expression: ParameterExpression or UnaryExpression { Operand: ParameterExpression } } own =>
-            [own.Member.Name],
+        MemberExpression own when IsOfRow(own.Expression) => [own.Member.Name],
         MethodCallExpression { Method.Name: nameof(EF.Property), Arguments: [_, ConstantExpression name] } =>
             [$"{name.Value}"],
         _ => [],

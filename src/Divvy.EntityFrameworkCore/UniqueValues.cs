@@ -25,15 +25,38 @@ internal static class UniqueValues
     {
         _ when property.IsNullable => null,
         _ when property.IsForeignKey() => value,
+        _ => UnusedLike(value, property, number) ?? ConvertedLike(value, property, number) ?? value,
+    };
+
+    /// <summary>Null: the type has no converter, or that rejects the placeholder.</summary>
+    private static object? ConvertedLike(object? value, IProperty property, int number)
+    {
+        if (property.GetTypeMapping().Converter is not { } converter)
+            return null;
+        try
+        {
+            var unused = UnusedLike(converter.ConvertToProvider(value), property, number);
+            return unused is null ? null : converter.ConvertFromProvider(unused);
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            return null;
+        }
+    }
+
+    private static object? UnusedLike(object? value, IProperty property, int number) => value switch
+    {
         string text => WithRandomPrefix(text, property.GetMaxLength()),
         Guid => Guid.NewGuid(),
         short => (short)(short.MaxValue - number),
         int or long or decimal or double =>
-            Convert.ChangeType(int.MaxValue - number, property.ClrType, CultureInfo.InvariantCulture),
+            Convert.ChangeType(int.MaxValue - number, value.GetType(), CultureInfo.InvariantCulture),
+        TimeOnly => new TimeOnly(23, 59, 59).Add(TimeSpan.FromSeconds(-number)),
+        TimeSpan => new TimeSpan(23, 59, 59) - TimeSpan.FromSeconds(number),
         DateOnly => DateOnly.MaxValue.AddDays(-1 - number),
         DateTime time => DateTime.SpecifyKind(DateTime.MaxValue.Date.AddDays(-1 - number), time.Kind),
         DateTimeOffset => DateTimeOffset.MaxValue.AddDays(-1 - number),
-        _ => value,
+        _ => null,
     };
 
     /// <summary>A child must keep its parent, to be loaded and deleted.</summary>

@@ -170,7 +170,7 @@ public sealed class ProjectedModelTests : IDisposable
     {
         var tenant = "acme";
         await using var target = await StartAsync<Flagged>(
-            model => model.Entity<Flagged>().HasQueryFilter(row => row.RemovedAt == null && row.IsActive && row.Tenant == tenant), (_, _) => { });
+            model => model.Entity<Flagged>().HasQueryFilter(row => row.RemovedAt == null && row.RemovalId == Guid.Empty && row.IsActive && row.Tenant == tenant), (_, _) => { });
         await target.ApplyAsync("a=");
         await AskAsync("UPDATE Flagged SET Tenant = 'acme'");
         await target.ApplyAsync("a");
@@ -178,7 +178,79 @@ public sealed class ProjectedModelTests : IDisposable
 
         await target.ApplyAsync("a=");
 
-        (await AskAsync("SELECT Tenant FROM Flagged WHERE RemovedAt IS NULL AND IsActive AND NOT IsDeleted")).ShouldBe("acme");
+        (await AskAsync("SELECT Tenant FROM Flagged WHERE RemovedAt IS NULL AND RemovalId LIKE '0%' AND IsActive AND NOT IsDeleted")).ShouldBe("acme");
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task SoftDeletedRow_WhoseFlagIsInAComplexOrOwnedType_IsVisibleAgain(bool isOwned)
+    {
+        await using var target = await StartAsync<Audited>(
+            model => _ = isOwned ? model.Entity<Audited>().OwnsOne(row => row.Audit) : (object)model.Entity<Audited>().ComplexProperty(row => row.Audit),
+            (_, _) => { });
+        await target.ApplyAsync("a=");
+        await target.ApplyAsync("a");
+        await AskAsync("INSERT INTO Audited (Id, Audit_IsDeleted, Audit_Text) VALUES ('a', 1, 'kept')");
+
+        await target.ApplyAsync("a=");
+
+        (await AskAsync("SELECT Audit_Text FROM Audited WHERE NOT Audit_IsDeleted")).ShouldBe("kept");
+    }
+
+    [Fact]
+    public async Task OwnedObject_ThatTwoRowsShare_FailsTheirBatch_ButNotEachAlone()
+    {
+        var shared = new Audit { Text = "shared" };
+        await using var target = await StartAsync<Audited>(
+            model => model.Entity<Audited>().OwnsOne(row => row.Audit), (row, notes) => row.Audit = notes is [] ? shared : new() { Text = "own" });
+        await target.ApplyAsync("a=own", "b=own");
+
+        (await Should.ThrowAsync<InvalidOperationException>(target.ApplyAsync("a=", "b="))).Message.ShouldContain("Audited.Audit");
+        await target.ApplyAsync("a=");
+        await target.ApplyAsync("b=");
+
+        (await AskAsync("SELECT group_concat(Audit_Text) FROM Audited")).ShouldBe("shared,shared");
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task TreeOfChildren_IsReplacedAndDeleted_WhateverTheQueryLoads(bool isShaped)
+    {
+        await using var target = await StartAsync<Tree>(
+            _ => { },
+            (row, _) => row.Branches = [new() { Branches = [new() { Branches = [new()] }] }],
+            shape: isShaped ? rows => rows.IgnoreAutoIncludes() : null);
+        await target.ApplyAsync("a=");
+
+        await target.ApplyAsync("a=");
+        (await AskAsync("SELECT count(*) FROM Branch")).ShouldBe("3");
+        await target.ApplyAsync("a");
+
+        (await AskAsync("SELECT count(*) FROM Branch")).ShouldBe("0");
+    }
+
+    [Fact]
+    public async Task UniqueValues_BehindAConverterOrOfATimeOfDay_AreSwapped()
+    {
+        await using var target = await StartAsync<Booking>(
+            model => model.Entity<Booking>(rows =>
+            {
+                rows.Property(row => row.Seat).HasConversion(seat => seat.Number, number => new Seat(number));
+                rows.HasIndex(row => row.Seat).IsUnique();
+                rows.HasIndex(row => row.At).IsUnique();
+            }),
+            (row, notes) =>
+            {
+                row.Seat = new(int.Parse(notes[0]));
+                row.At = new(row.Seat.Number, 0);
+            });
+        await target.ApplyAsync("a=1", "b=2");
+
+        await target.ApplyAsync("a=2", "b=1");
+
+        (await AskAsync("SELECT Seat || ' ' || At FROM Booking WHERE Id = 'a'")).ShouldBe("2 02:00:00");
     }
 
     [Fact]
@@ -300,6 +372,45 @@ public sealed class ProjectedModelTests : IDisposable
         public string Text { get; set; } = Text ?? throw new ArgumentNullException(nameof(Text));
     }
 
+    public sealed class Audited
+    {
+        public required string Id { get; init; }
+
+        public Audit Audit { get; set; } = new();
+    }
+
+    public sealed class Audit
+    {
+        public bool IsDeleted { get; set; }
+
+        public string? Text { get; set; }
+    }
+
+    public sealed class Tree
+    {
+        public required string Id { get; init; }
+
+        public List<Branch> Branches { get; set; } = [];
+    }
+
+    public sealed class Branch
+    {
+        public int Id { get; set; }
+
+        public List<Branch> Branches { get; set; } = [];
+    }
+
+    public readonly record struct Seat(int Number);
+
+    public sealed class Booking
+    {
+        public required string Id { get; init; }
+
+        public Seat Seat { get; set; }
+
+        public TimeOnly At { get; set; }
+    }
+
     public sealed class Flagged
     {
         public required string Id { get; init; }
@@ -311,6 +422,8 @@ public sealed class ProjectedModelTests : IDisposable
         public bool IsDeleted { get; set; }
 
         public DateTime? RemovedAt { get; set; }
+
+        public Guid RemovalId { get; set; }
     }
 
     public sealed class Context(DbContextOptions<Context> options, Action<ModelBuilder> build) : DbContext(options)
@@ -322,7 +435,7 @@ public sealed class ProjectedModelTests : IDisposable
             foreach (var entry in ChangeTracker.Entries<Flagged>().Where(one => one.State == EntityState.Deleted).ToList())
             {
                 entry.State = EntityState.Modified;
-                entry.CurrentValues.SetValues(new { IsActive = false, IsDeleted = true, RemovedAt = DateTime.UnixEpoch });
+                entry.CurrentValues.SetValues(new { IsActive = false, IsDeleted = true, RemovedAt = DateTime.UnixEpoch, RemovalId = Guid.AllBitsSet });
             }
 
             return base.SaveChangesAsync(cancellationToken);

@@ -116,6 +116,37 @@ public sealed class ProjectedTimeTests(Postgres postgres) : IClassFixture<Postgr
         (await postgres.AskAsync(Value)).ShouldEndWith("+09:00");
     }
 
+    [InstalledFact("initdb")]
+    public async Task Transaction_OfAProjection_HasAnIdleLimit_UnlikeTheApplicationsOwn()
+    {
+        await using var target = await StartAsync<string>(
+            (_, _) => { },
+            rows => rows.Property(row => row.Value).HasDefaultValueSql("current_setting('idle_in_transaction_session_timeout')"));
+        var context = target.Services.GetRequiredService<Context>();
+
+        await target.ApplyAsync("a=1");
+        context.AddRange(new Row<string> { Id = "b", Value = null! }, new Row<string> { Id = "c", Value = null! });
+        await context.SaveChangesAsync();
+
+        (await postgres.AskAsync($"""{Value} ORDER BY "Id" """)).ShouldBe("10s\n0\n0");
+    }
+
+    [InlineData(false)]
+    [InlineData(true)]
+    [InstalledTheory("initdb")]
+    public async Task Key_OfAFixedLength_FindsItsRow(bool namesType)
+    {
+        await using var target = await StartAsync<string>(
+            (row, notes) => row.Value = notes[0],
+            rows => _ = namesType ? rows.Property(row => row.Id).HasColumnType("char(8)") : rows.Property(row => row.Id).HasMaxLength(8).IsFixedLength());
+        await target.ApplyAsync("a=1", "b=1");
+
+        await target.ApplyAsync("a=2", "b");
+
+        (await postgres.AskAsync(Value)).ShouldBe("2");
+        await Should.ThrowAsync<FormatException>(target.ApplyAsync("a =3"));
+    }
+
     private static DateTimeOffset On(int day) => new(2027, 1, day, 9, 0, 0, tokyo);
 
     private async Task<DirectTarget> StartAsync<T>(Action<Row<T>, List<string>> update, Action<EntityTypeBuilder<Row<T>>> configure)

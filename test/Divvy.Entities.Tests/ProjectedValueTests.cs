@@ -174,6 +174,43 @@ public sealed class ProjectedValueTests(Postgres postgres) : IClassFixture<Postg
     }
 
     [InstalledFact("initdb")]
+    public async Task Composite_InANullableMember_KeepsItsDurationAndBytes()
+    {
+        await postgres.AskAsync("CREATE TYPE lapse AS (length interval, blob bytea); CREATE TABLE lapsed (id text PRIMARY KEY, one lapse)");
+        await using var target = TargetOf("lapsed", _ => new { One = (Lapse?)new Lapse(TimeSpan.FromHours(36), new([1, 2])) });
+
+        await target.ApplyAsync("a=");
+
+        (await postgres.AskAsync("SELECT extract(epoch FROM (one).length)::int, encode((one).blob, 'hex') FROM lapsed")).ShouldBe("129600|0102");
+    }
+
+    [InstalledFact("initdb")]
+    public async Task Fields_OfAComposite_AreMatchedLikeColumns_AndAtLeastOneMust()
+    {
+        await postgres.AskAsync("CREATE TYPE site AS (line_1 text, ip_v4 text); CREATE TABLE sited (id text PRIMARY KEY, one site)");
+        await using var named = TargetOf("sited", _ => new { One = new { Line1 = "x", IPv4 = "y" } });
+        await using var tuple = TargetOf("sited", _ => new { One = (Line1: "x", IPv4: "y") });
+
+        await named.ApplyAsync("a=");
+
+        (await postgres.AskAsync("SELECT one FROM sited")).ShouldBe("(x,y)");
+        (await Should.ThrowAsync<FormatException>(tuple.ApplyAsync("b="))).Message.ShouldContain("line_1");
+    }
+
+    [InstalledFact("initdb")]
+    public async Task Values_ThatTheirColumnsWouldChange_AreRejected()
+    {
+        await postgres.AskAsync("CREATE TABLE odd (id text PRIMARY KEY, grid int[], page xml, span interval)");
+        await using var grid = TargetOf("odd", _ => new { Grid = new[,] { { 1, 2 }, { 3, 4 } } });
+        await using var page = TargetOf("odd", _ => new { Page = new { A = 1 } });
+        await using var span = TargetOf("odd", _ => new { Span = System.Text.Json.JsonElement.Parse("\"+01\"") });
+
+        (await Should.ThrowAsync<FormatException>(grid.ApplyAsync("a="))).Message.ShouldContain("rectangular");
+        (await Should.ThrowAsync<FormatException>(page.ApplyAsync("a="))).Message.ShouldContain("Pass its text");
+        (await Should.ThrowAsync<FormatException>(span.ApplyAsync("a="))).Message.ShouldContain("no unit");
+    }
+
+    [InstalledFact("initdb")]
     public async Task Column_ThatIsWidenedMeanwhile_GetsTheWholeValue()
     {
         await postgres.AskAsync("CREATE TABLE widened (id text PRIMARY KEY, total real, huge numeric)");
@@ -210,6 +247,21 @@ public sealed class ProjectedValueTests(Postgres postgres) : IClassFixture<Postg
         await target.ApplyAsync("a=");
 
         (await postgres.AskAsync("SELECT encode((pair).held || (pair).listed || many[1], 'hex') FROM blobbed")).ShouldBe("010201020102");
+    }
+
+    [InstalledFact("initdb")]
+    public async Task Bytes_ThatAreEmptyOrBase64_KeepTheirValues()
+    {
+        await postgres.AskAsync("""
+            CREATE TYPE parts AS (empty bytea, held bytea, many bytea[]);
+            CREATE TABLE parted (id text PRIMARY KEY, whole parts, coded bytea)
+            """);
+        var whole = new { Empty = new List<byte>(), Held = new Memory<byte>([1, 2]), Many = new List<byte[]>() };
+        await using var target = TargetOf("parted", _ => new { Whole = whole, Coded = System.Text.Json.JsonElement.Parse("\"AQI=\"") });
+
+        await target.ApplyAsync("a=");
+
+        (await postgres.AskAsync("SELECT (whole).*, coded FROM parted")).ShouldBe(@"\x|\x0102|{}|\x0102");
     }
 
     [InstalledFact("initdb")]
@@ -358,6 +410,8 @@ public sealed class ProjectedValueTests(Postgres postgres) : IClassFixture<Postg
     {
         protected override void OnModelCreating(ModelBuilder modelBuilder) => modelBuilder.AddProjectionVersions().Entity<Bill>();
     }
+
+    private readonly record struct Lapse(TimeSpan Length, ReadOnlyMemory<byte> Blob);
 
     private sealed class Counter(int count)
     {

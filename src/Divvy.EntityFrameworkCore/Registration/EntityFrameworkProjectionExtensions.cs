@@ -30,6 +30,7 @@ public static class EntityFrameworkProjectionExtensions
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(rows);
         ArgumentNullException.ThrowIfNull(update);
+        builder.Services.ConfigureDbContext<TContext>(db => db.AddInterceptors(IdleTransactionLimit.Instance));
         return builder.To(services =>
         {
             var context = services.GetRequiredService<TContext>();

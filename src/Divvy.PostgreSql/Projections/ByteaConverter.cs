@@ -23,4 +23,14 @@ internal sealed class ByteaConverter : JsonConverter<byte[]>
         public override void Write(Utf8JsonWriter writer, ReadOnlyMemory<byte> value, JsonSerializerOptions options) =>
             writer.WriteStringValue(TextOf(value.Span));
     }
+
+    internal sealed class OfWritable : JsonConverter<Memory<byte>>
+    {
+        public override Memory<byte> Read(
+            ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            throw new NotSupportedException("Rows are only written.");
+
+        public override void Write(Utf8JsonWriter writer, Memory<byte> value, JsonSerializerOptions options) =>
+            writer.WriteStringValue(TextOf(value.Span));
+    }
 }

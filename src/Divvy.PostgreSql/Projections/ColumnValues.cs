@@ -16,7 +16,7 @@ internal sealed class ColumnValues(RowShape shape, NpgsqlParameterCollection par
     {
         if (value is null)
             return $"NULL::{column.Type}";
-        if (column.IsComposite || (column.IsArray && value is JsonElement or JsonNode))
+        if (column.IsComposite || (column.IsArray && value is JsonElement or JsonNode or DeclaredValue))
             return AddStructure(value, column);
         if (column.IsArray && value is IEnumerable items and not string)
             return AddArray(items, column);
@@ -74,9 +74,15 @@ internal sealed class ColumnValues(RowShape shape, NpgsqlParameterCollection par
             && json.TryGetDecimal(out var number) && decimal.IsInteger(number)
             && (number != 0 || json.GetDouble() == 0))
             return (number, "numeric");
+        if (column is "xml" && json.ValueKind is JsonValueKind.Object or JsonValueKind.Array)
+            throw new FormatException("An xml column gets an object, whose JSON it would store. Pass its text.");
         if (json.ValueKind is not (JsonValueKind.String or JsonValueKind.Null))
             return (json.GetRawText(), "text");
         var text = json.GetString();
+        if (column is "bytea" && text is not (null or ['\\', 'x', ..]) && json.TryGetBytesFromBase64(out var bytes))
+            return (bytes, column);
+        if (column is "interval" && int.TryParse(text, CultureInfo.InvariantCulture, out _))
+            throw new FormatException($"An interval column gets '{text}', which has no unit. Pass a TimeSpan.");
         var isSpan = column is "interval" && text?.Count(':') == 2;
         if (isSpan && TimeSpan.TryParseExact(text, "c", CultureInfo.InvariantCulture, out var span))
             return Convert(span, column);
@@ -87,6 +93,8 @@ internal sealed class ColumnValues(RowShape shape, NpgsqlParameterCollection par
 
     private string AddArray(IEnumerable list, TableColumn column)
     {
+        if (list is Array { Rank: > 1 })
+            throw new FormatException($"The column {column.Name} gets a rectangular array. Use an array of arrays.");
         var items = list.Cast<object?>().ToList();
         var isNested = column.Element is not ("json" or "jsonb")
             && items.Exists(item => item is IEnumerable and not (string or byte[] or IDictionary))

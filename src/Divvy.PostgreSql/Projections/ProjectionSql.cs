@@ -94,12 +94,10 @@ internal sealed class ProjectionSql
 
     private static TableColumn Find(List<TableColumn> columns, string name) =>
         columns.Find(column => column.Name == name)
-            ?? columns.Find(column => Plain(column.Name) == Plain(name))
+            ?? columns.Find(column => TableColumn.Plain(column.Name) == TableColumn.Plain(name))
             ?? throw new InvalidOperationException(
                 $"The table {columns.FirstOrDefault()?.Table} has no column for {name}. It has"
                     + $" {string.Join(", ", columns.Select(column => column.Name))}.");
-
-    private static string Plain(string name) => name.Replace("_", "", StringComparison.Ordinal).ToUpperInvariant();
 
     private NpgsqlBatchCommand CommandOf(ProjectedRow[] rows, Func<ColumnValues, string> write)
     {

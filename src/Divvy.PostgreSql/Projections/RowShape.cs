@@ -41,7 +41,7 @@ internal sealed class RowShape
         };
         var intervals = new JsonSerializerOptions(plain)
         {
-            Converters = { new IntervalConverter(), new ByteaConverter.OfMemory() },
+            Converters = { new IntervalConverter(), new ByteaConverter.OfMemory(), new ByteaConverter.OfWritable() },
         };
         var converters = (store as JsonCallSerializer)?.Options.Converters ?? [];
         foreach (var converter in converters.Where(one => !scalars.Any(one.CanConvert)))
@@ -63,16 +63,22 @@ internal sealed class RowShape
     /// <summary>The values in the order of <see cref="Names"/>.</summary>
     public object?[] ValuesOf(object row) => Array.ConvertAll(properties, property => ValueOf(row, property));
 
-    public JsonElement ToJson(object value) =>
-        JsonSerializer.SerializeToElement(value, json.GetTypeInfo(value.GetType()));
+    public JsonElement ToJson(object value)
+    {
+        var declared = WithType(value);
+        return JsonSerializer.SerializeToElement(declared.Value, json.GetTypeInfo(declared.Type));
+    }
 
     /// <summary>JSON whose members PostgreSQL parses as the fields of a composite type.</summary>
     public string ToComposite(object value, TableColumn column)
     {
-        var node = JsonSerializer.SerializeToNode(value, composites.GetTypeInfo(value.GetType()));
+        var declared = WithType(value);
+        var node = JsonSerializer.SerializeToNode(declared.Value, composites.GetTypeInfo(declared.Type));
         AddSpellings(node, "", column);
         return node?.ToJsonString() ?? "null";
     }
+
+    private static DeclaredValue WithType(object value) => value as DeclaredValue ?? new(value, value.GetType());
 
     /// <summary>PostgreSQL matches names exactly, and skips the members that it does not know. A field of another type,
     /// such as <c>jsonb</c>, keeps its members as they are.</summary>
@@ -81,21 +87,27 @@ internal sealed class RowShape
         if (column.Timestamps.Contains(path))
             MoveToUtc(node);
         if (column.Byteas.Contains(path))
-            JoinBytes(node);
+            JoinBytes(node, column.Arrays.Contains(path));
         if (!column.Composites.Contains(path))
             return;
         foreach (var element in node as JsonArray ?? [])
             AddSpellings(element, path, column);
         if (node is not JsonObject members)
             return;
-        foreach (var (name, value) in members.ToList())
+        var given = members.ToLookup(member => TableColumn.Plain(member.Key), member => member.Value);
+        var fields = column.FieldsAt(path).Where(field => given.Contains(TableColumn.Plain(field))).ToList();
+        if (fields.Count == 0 && members.Count > 0)
         {
-            members.TryAdd(name.ToLowerInvariant(), value?.DeepClone());
-            members.TryAdd(JsonNamingPolicy.SnakeCaseLower.ConvertName(name), value?.DeepClone());
+            throw new FormatException(
+                $"No field of {column.Name}{path} has the name of a member, such as {members.First().Key}. It has"
+                    + $" {string.Join(", ", column.FieldsAt(path))}.");
         }
 
-        foreach (var (name, value) in members.ToList())
-            AddSpellings(value, $"{path}/{name}", column);
+        foreach (var field in fields)
+        {
+            members.TryAdd(field, given[TableColumn.Plain(field)].First()?.DeepClone());
+            AddSpellings(members[field], $"{path}/{field}", column);
+        }
     }
 
     /// <summary>PostgreSQL ignores the offset of a time for a field without a zone.</summary>
@@ -108,14 +120,14 @@ internal sealed class RowShape
     }
 
     /// <summary>PostgreSQL would store the text of a list of bytes.</summary>
-    private static void JoinBytes(JsonNode? node)
+    private static void JoinBytes(JsonNode? node, bool isArray)
     {
         if (node is not JsonArray list)
             return;
-        if (list.Count > 0 && list.All(element => element?.GetValueKind() == JsonValueKind.Number))
+        if (!isArray && list.All(element => element?.GetValueKind() == JsonValueKind.Number))
             Replace(list, ByteaConverter.TextOf([.. list.Select(element => (byte)element!)]));
         else
-            list.ToList().ForEach(JoinBytes);
+            list.ToList().ForEach(element => JoinBytes(element, isArray: false));
     }
 
     private static void Replace(JsonNode node, JsonNode replacement)
@@ -132,8 +144,9 @@ internal sealed class RowShape
         // Only the declared type knows a converter, or the discriminator of a derived type.
         if (property.CustomConverter is not null)
             return JsonSerializer.SerializeToElement(row, type).TryGetProperty(property.Name, out var own) ? own : null;
-        var declared = json.GetTypeInfo(property.PropertyType);
-        var isDerived = declared.Kind == JsonTypeInfoKind.Object && value?.GetType() != property.PropertyType;
-        return isDerived ? JsonSerializer.SerializeToElement(value, declared) : value;
+        var isObject = json.GetTypeInfo(property.PropertyType).Kind == JsonTypeInfoKind.Object;
+        return isObject && value is not null && value.GetType() != property.PropertyType
+            ? new DeclaredValue(value, property.PropertyType)
+            : value;
     }
 }

@@ -21,7 +21,8 @@ internal sealed record TableColumn
             EXISTS (SELECT FROM pg_constraint WHERE confrelid = c.oid AND a.attnum = ANY (confkey)),
             t.typname IN ('text', 'varchar')
                 AND EXISTS (SELECT FROM pg_collation WHERE oid = a.attcollation AND collisdeterministic),
-            coalesce(composites, '{}'), coalesce(timestamps, '{}'), coalesce(byteas, '{}')
+            coalesce(composites, '{}'), coalesce(timestamps, '{}'), coalesce(byteas, '{}'), coalesce(arrays, '{}'),
+            paths
         FROM types JOIN pg_type AS t ON t.oid = types.oid AND t.typtype <> 'd' AND t.typcategory <> 'A'
         JOIN pg_class AS c ON c.oid = $1::regclass JOIN pg_namespace AS n ON n.oid = c.relnamespace
         JOIN pg_attribute AS a ON a.attrelid = c.oid AND a.attnum = types.attnum
@@ -36,7 +37,8 @@ internal sealed record TableColumn
                 WHERE p.typtype IN ('c', 'd') OR p.typcategory = 'A')
             SELECT array_agg(path) FILTER (WHERE p.typtype = 'c') AS composites,
                 array_agg(path) FILTER (WHERE p.typname = 'timestamp') AS timestamps,
-                array_agg(path) FILTER (WHERE p.typname = 'bytea') AS byteas
+                array_agg(path) FILTER (WHERE p.typname = 'bytea') AS byteas,
+                array_agg(path) FILTER (WHERE p.typcategory = 'A') AS arrays, array_agg(DISTINCT path) AS paths
             FROM fields JOIN pg_type AS p USING (oid)) AS parts
         ORDER BY a.attnum
         """;
@@ -70,6 +72,12 @@ internal sealed record TableColumn
     /// <summary>The paths of its fields that hold bytes.</summary>
     public string[] Byteas { get; init; } = [];
 
+    /// <summary>The paths of its fields that hold arrays.</summary>
+    public string[] Arrays { get; init; } = [];
+
+    /// <summary>The paths of all its fields, at any depth.</summary>
+    public string[] Paths { get; init; } = [];
+
     public bool IsRequired { get; init; }
 
     /// <summary>A unique index uses it.</summary>
@@ -90,6 +98,7 @@ internal sealed record TableColumn
         "uuid" => "md5(random()::text)::uuid",
         "int2" or "int4" or "int8" or "numeric" or "float4" or "float8" => $"(SELECT max({Quoted}) + 1 FROM {Table})",
         "date" or "timestamp" or "timestamptz" => $"(SELECT max({Quoted}) + interval '1 day' FROM {Table})",
+        "time" or "interval" => $"(random() * interval '1 day')::{Type}",
         _ => null,
     };
 
@@ -110,5 +119,15 @@ internal sealed record TableColumn
         Composites = row.GetFieldValue<string[]>(12),
         Timestamps = row.GetFieldValue<string[]>(13),
         Byteas = row.GetFieldValue<string[]>(14),
+        Arrays = row.GetFieldValue<string[]>(15),
+        Paths = row.GetFieldValue<string[]>(16),
     };
+
+    /// <summary>A name without its case and underscores, by which a member finds a column or a field.</summary>
+    public static string Plain(string name) => name.Replace("_", "", StringComparison.Ordinal).ToUpperInvariant();
+
+    /// <summary>The names of the fields of the composite value at a path.</summary>
+    public IEnumerable<string> FieldsAt(string path) => Paths
+        .Where(one => one.LastIndexOf('/') == path.Length && one.StartsWith(path, StringComparison.Ordinal))
+        .Select(one => one[(path.Length + 1)..]);
 }

@@ -120,7 +120,7 @@ internal sealed class OwnSource : IPrimarySource
 
     private bool IsInUse(Writable host) => host.Timeline.System == Timelines.SystemInUse;
 
-    /// <summary>Timelines do not order two systems, such as a server and one that was restored from its dump. So a
+    /// <summary>Timelines do not order a server and one that was restored from its dump or copied from its volume. So a
     /// process stays with the one that it uses, and otherwise waits until only one accepts writes.</summary>
     private NpgsqlDataSource Use(Writable found)
     {
@@ -128,7 +128,7 @@ internal sealed class OwnSource : IPrimarySource
             return found.Host;
         lock (gate)
         {
-            var rivals = writable.Values.Where(other => other.Timeline.System != found.Timeline.System).ToList();
+            var rivals = writable.Values.Where(other => found.Timeline.Rivals(other.Timeline)).ToList();
             if (rivals.Count == 0)
             {
                 Timelines.SystemInUse = found.Timeline.System;
@@ -139,8 +139,8 @@ internal sealed class OwnSource : IPrimarySource
             primary = rivals.Find(rival => IsInUse(rival) && Timelines.FindObjection(rival.Timeline) is null);
             return primary?.Host ?? throw new ShardStoreException(
                 ShardStoreFailure.Unavailable,
-                $"The PostgreSQL hosts {NameOf(found)} and {NameOf(rivals[0])} both accept writes, and neither has been"
-                    + " a replica of the other. Stop the outdated one, or remove it from the connection string.");
+                $"The PostgreSQL hosts {NameOf(found)} and {NameOf(rivals[0])} both accept writes, and neither was"
+                    + " promoted from the other. Stop the outdated one, or remove it from the connection string.");
         }
 
         static string NameOf(Writable host)

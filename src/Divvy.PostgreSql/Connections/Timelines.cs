@@ -12,7 +12,8 @@ internal sealed class Timelines
     /// <summary>The name of a log file begins with its timeline. The last checkpoint can still have the former one.
     /// </summary>
     private const string Sql = """
-        SELECT system_identifier, left(pg_catalog.pg_walfile_name(pg_catalog.pg_current_wal_lsn()), 8)
+        SELECT system_identifier, left(pg_catalog.pg_walfile_name(pg_catalog.pg_current_wal_lsn()), 8),
+            extract(epoch FROM pg_catalog.pg_postmaster_start_time())::text
         FROM pg_catalog.pg_control_system()
         """;
 
@@ -80,7 +81,7 @@ internal sealed class Timelines
             using var command = ConnectionCheck.CommandOf(Sql, connection);
             using var row = await command.ExecuteReaderAsync().ConfigureAwait(false);
             await row.ReadAsync().ConfigureAwait(false);
-            return new(row.GetInt64(0), Convert.ToUInt32(row.GetString(1), 16));
+            return new(row.GetInt64(0), Convert.ToUInt32(row.GetString(1), 16), row.GetString(2));
         }
         catch (PostgresException error) when (IsUnsupported(error))
         {

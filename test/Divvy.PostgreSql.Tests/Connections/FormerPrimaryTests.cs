@@ -84,6 +84,20 @@ public sealed class FormerPrimaryTests : IAsyncLifetime
     }
 
     [InstalledFact("initdb")]
+    public async Task Copies_OnOneTimeline_ThatBothAcceptWrites_AreRejected()
+    {
+        var copy = owners.Own(new Postgres());
+        await copy.FollowAsync(former);
+        await copy.StopAsync();
+        File.Delete(Path.Combine(copy.Folder, "standby.signal"));
+        await copy.StartAsync();
+
+        var failure = await Should.ThrowAsync<ShardStoreException>(PortOfAsync(Connect(former.Port, copy.Port)));
+
+        failure.Message.ShouldContain("both accept writes");
+    }
+
+    [InstalledFact("initdb")]
     public async Task UnrelatedServers_ThatBothAcceptWrites_AreRejectedUntilOneStops()
     {
         var restored = owners.Own(new Postgres());

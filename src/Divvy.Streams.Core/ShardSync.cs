@@ -104,9 +104,11 @@ public sealed class ShardSync
     /// <param name="initial">Where the application began.</param>
     /// <param name="ancestors">Their leases, or as many as are known.</param>
     public static Checkpoint BeginningOfChild(Checkpoint initial, IEnumerable<StreamLease> ancestors) =>
-        initial == Checkpoint.AtTimestamp && !ancestors.Any(static lease => lease.Checkpoint.IsRecord)
-            ? initial
-            : Checkpoint.TrimHorizon;
+        initial == Checkpoint.AtTimestamp && ancestors.All(BeganAtATime) ? initial : Checkpoint.TrimHorizon;
+
+    /// <summary>The configured time can have changed, so only a lease shows whether that time applies to it.</summary>
+    private static bool BeganAtATime(StreamLease lease) =>
+        lease.Checkpoint == Checkpoint.AtTimestamp || lease is { IsFinished: true, LatestMs: not null };
 
     private Checkpoint BeginningOf(List<StreamLease> known) =>
         known.Count == 0 && begins ? initial : BeginningOfChild(initial, known);

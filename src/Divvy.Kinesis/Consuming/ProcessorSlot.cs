@@ -18,6 +18,9 @@ internal sealed class ProcessorSlot(
     /// <summary>Null: there is none, or it has been disposed.</summary>
     public IRecordProcessor? Processor { get; private set; }
 
+    /// <summary>What the processor gets.</summary>
+    public ProcessorCheckpointer Checkpointer { get; private set; } = new(checkpointer);
+
     /// <summary>The last record of the batches that the processor has taken; null: it has taken none.</summary>
     public StreamRecord? LastTaken { get; set; }
 
@@ -49,12 +52,17 @@ internal sealed class ProcessorSlot(
             Fence = term.Fence,
             LeaseEnded = ended.Token,
         };
+        Checkpointer = new(checkpointer);
         Processor = processors();
-        return Processor.InitializeAsync(start, lost);
+        return Processor.InitializeAsync(start, ended.Token);
     }
 
     /// <summary>Tells the processor's background work to end, without waiting for it.</summary>
-    public void End() => _ = end?.Invoke();
+    public void End()
+    {
+        Checkpointer.End();
+        _ = end?.Invoke();
+    }
 
     /// <summary>Ends and disposes the processor, and logs a failure.</summary>
     public async Task ReleaseAsync()

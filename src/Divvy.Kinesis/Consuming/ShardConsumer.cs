@@ -308,7 +308,7 @@ internal sealed class ShardConsumer
             Records = pending,
             BehindLatest = fetched!.BehindLatest,
             Attempt = machine.Attempt,
-            Checkpointer = checkpointer,
+            Checkpointer = slot.Checkpointer,
         };
         underWay = pending[0];
         checkpointer.TakeStoreFailure();
@@ -438,8 +438,8 @@ internal sealed class ShardConsumer
     private async Task EndShardAsync()
     {
         var told = await CallAsync(
-            nameof(IRecordProcessor.ShardEndedAsync), token => slot.Processor!.ShardEndedAsync(checkpointer, token))
-            .ConfigureAwait(false);
+            nameof(IRecordProcessor.ShardEndedAsync),
+            token => slot.Processor!.ShardEndedAsync(slot.Checkpointer, token)).ConfigureAwait(false);
         if (!told)
             return;
         machine.EndTold();
@@ -472,7 +472,7 @@ internal sealed class ShardConsumer
         {
             await watch.RunAsync(
                 nameof(IRecordProcessor.ShutdownRequestedAsync),
-                token => slot.Processor?.ShutdownRequestedAsync(checkpointer, token) ?? Task.CompletedTask,
+                token => slot.Processor?.ShutdownRequestedAsync(slot.Checkpointer, token) ?? Task.CompletedTask,
                 stop.Token).ConfigureAwait(false);
         }
         catch (Exception failure)

@@ -70,6 +70,8 @@ public sealed class ShardSyncTests
     [Theory]
     [InlineData("AT_TIMESTAMP", "AT_TIMESTAMP")]
     [InlineData("17", "TRIM_HORIZON")]
+    [InlineData("TRIM_HORIZON", "TRIM_HORIZON")]
+    [InlineData("SHARD_END", "TRIM_HORIZON")]
     public void Missing_BeginAtATime_TheTimeHoldsForChildrenUntilARecordIsProcessed(string parent, string child)
     {
         var missing = Missing(

@@ -1,4 +1,5 @@
 using Divvy.Streams.Consuming;
+using Divvy.Streams.Leases;
 using Divvy.Streams.Tests.Consuming.Fakes;
 using Divvy.TestKit;
 
@@ -30,6 +31,31 @@ public sealed class ProcessorLifeTests
         await world.Log.WaitForAsync($"{Shard} a");
         world.Processed(Shard).ShouldBe(["initialize", "lost", "disposed", "initialize", "a"]);
         starts.Select(start => start.LeaseEnded.IsCancellationRequested).ShouldBe([true, false]);
+    }
+
+    [Fact]
+    public async Task Processor_ThatWasReplaced_CannotCheckpoint()
+    {
+        await using var world = new ConsumerWorld();
+        List<CancellationToken> tokens = [];
+        ICheckpointer? first = null;
+        world.Script.Initialize = (_, token) => Task.Run(() => tokens.Add(token), CancellationToken.None);
+        world.Script.Process = async (batch, token) =>
+        {
+            if (first is not null)
+                return;
+            first = batch.Checkpointer;
+            await first.AnnounceAsync(batch.Records[0], new byte[] { 7 }, token);
+            throw new TimeoutException();
+        };
+        await world.StartAsync("a");
+        world.Grant();
+        await world.PassBackoffsAsync(1);
+        await world.Log.WaitForAsync($"{Shard} a");
+
+        await Should.ThrowAsync<LeaseLostException>(first!.CheckpointAsync(default).AsTask());
+
+        tokens.Select(token => token.IsCancellationRequested).ShouldBe([true, false]);
     }
 
     [Fact]

@@ -6,6 +6,9 @@ internal sealed class LoadLane<TValue>
 {
     public PendingLoad<TValue>? Running { get; set; }
 
+    /// <summary>When <see cref="Running"/> began.</summary>
+    public long Since { get; set; }
+
     /// <summary>Begins when <see cref="Running"/> ends, and so after whoever waits for it came.</summary>
     public PendingLoad<TValue>? Next { get; set; }
 

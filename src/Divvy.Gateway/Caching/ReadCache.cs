@@ -3,7 +3,7 @@ using Divvy.Gateway.Copies;
 
 namespace Divvy.Gateway.Caching;
 
-/// <summary>Answers reads from memory, and sends at most one load at a time for each id.</summary>
+/// <summary>Answers reads from memory, and sends one load at a time for each id, unless that is overdue.</summary>
 /// <remarks>
 /// <para>Promise: no read gets a value older than a write that was acknowledged before the read began. It rests on two
 /// marks. A <see cref="WriteFence"/> changes when a write through this cache begins and when it ends, and when an owner
@@ -17,7 +17,8 @@ namespace Divvy.Gateway.Caching;
 /// after he came, together with all who come meanwhile: so even a key that is written all the time costs one load at a
 /// time.</para>
 /// <para>A load that fails is retried once, for all who waited for it. A reader whose own request got a response does
-/// not take part. A load is canceled when its last reader leaves.</para>
+/// not take part. A load is canceled when its last reader leaves. A hot key always has readers, so those who
+/// come after two seconds share another load, and one request that hangs does not hold up all later ones.</para>
 /// Thread-safe. Virtual time and seeded dice make it deterministic.
 /// </remarks>
 internal sealed class ReadCache<TId, TValue>(
@@ -26,6 +27,8 @@ internal sealed class ReadCache<TId, TValue>(
     where TValue : class
 {
     private const int Tries = 2;
+
+    private static readonly TimeSpan overdueAfter = TimeSpan.FromSeconds(2);
 
     private readonly AnswerStore<TId, StoredValue> store = new(maxEntries, maxBytes, dice);
     private readonly ConcurrentDictionary<TId, LoadLane<TValue>> lanes = new();
@@ -98,6 +101,8 @@ internal sealed class ReadCache<TId, TValue>(
             lane = lanes.GetOrAdd(request.Id, static _ => new LoadLane<TValue>());
             lock (lane)
             {
+                if (lane.Running is not null && time.GetElapsedTime(lane.Since) >= overdueAfter)
+                    Close(request.Id, lane);
                 if (lane.IsClosed)
                     continue;
                 var mark = fence.Read(request.Hash);
@@ -123,6 +128,7 @@ internal sealed class ReadCache<TId, TValue>(
                 }
                 lane.Running = new PendingLoad<TValue>(request.Load) { Mark = mark, Owner = request.Owner };
                 lane.Running.Readers++;
+                lane.Since = time.GetTimestamp();
                 _ = RunAsync(request.Id, request.Hash, lane, lane.Running);
                 return lane.Running;
             }
@@ -152,7 +158,9 @@ internal sealed class ReadCache<TId, TValue>(
             PendingLoad<TValue>? next;
             lock (lane)
             {
-                Keep(id, hash, load, loaded, began);
+                var isOvertaken = lane.IsClosed && Find(id, hash, load.Owner) is not null;
+                Keep(id, hash, load, loaded, isOvertaken ? null : began);
+                lane.Since = time.GetTimestamp();
                 next = lane.Next;
                 (lane.Running, lane.Next) = (next, null);
                 if (next is null)
@@ -167,16 +175,17 @@ internal sealed class ReadCache<TId, TValue>(
         }
     }
 
-    private void Keep(TId id, ulong hash, PendingLoad<TValue> load, LoadedValue<TValue> loaded, long began)
+    /// <summary>The time at which the load began is null if a later one has stored its value.</summary>
+    private void Keep(TId id, ulong hash, PendingLoad<TValue> load, LoadedValue<TValue> loaded, long? began)
     {
         load.IsForLate = loaded.Lease is { } lease
             ? lease.IsAlive(time.GetTimestamp()) && load.Mark == fence.Read(hash)
             : !loaded.IsUnlent;
         if (loaded.Value is not { } value || loaded.TimeToLive <= TimeSpan.Zero || load.Mark.IsWriting
-            || load.Mark != fence.Read(hash))
+            || load.Mark != fence.Read(hash) || began is null)
             return;
         // An owner remembers a copy for so long, from when it was asked.
-        var from = loaded.Lease is null ? time.GetTimestamp() : began;
+        var from = loaded.Lease is null ? time.GetTimestamp() : began.Value;
         var expires = from + (long)(loaded.TimeToLive.TotalSeconds * time.TimestampFrequency);
         var stored = new StoredValue(value, load.Mark, load.Owner, expires, loaded.Lease);
         // Each id has its own frequency, or the variants of one hot key would displace all other values.
@@ -191,7 +200,7 @@ internal sealed class ReadCache<TId, TValue>(
     private void Close(TId id, LoadLane<TValue> lane)
     {
         lane.IsClosed = true;
-        lanes.TryRemove(id, out _);
+        lanes.TryRemove(KeyValuePair.Create(id, lane));
     }
 
     private sealed record StoredValue(

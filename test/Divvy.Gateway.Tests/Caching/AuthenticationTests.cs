@@ -56,6 +56,55 @@ public sealed class AuthenticationTests
         wrong.ShouldBeEmpty();
     }
 
+    [Fact]
+    public async Task Response_OfAnAuthorizedEndpointWithoutAShard_IsNotGivenToThoseWhoWait()
+    {
+        var sent = new TaskCompletionSource();
+        await using var cluster = await ValueCluster.StartAsync(
+            instances: 1,
+            options => options.Cache = CacheMode.On,
+            services: services => AddLogins(services, hasFallbackPolicy: false),
+            endpoints: app =>
+            {
+                MapEndpoints(app);
+                app.MapGet("/tenant/unsharded", () => After(sent.Task)).RequireAuthorization("anyone");
+            });
+        await Eventually.Until(() => IsSharedAsync(cluster, "anonymous", "", ""), "a cached response");
+
+        var callers = await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => RawConnection.SendAsync(cluster.Http.BaseAddress!, "/tenant/unsharded", "X-Tenant: t")));
+        await IsSharedAsync(cluster, "policy", "", "");
+        sent.SetResult();
+
+        var responses = await Task.WhenAll(callers.Select(caller => caller.ReadAsync()));
+        Array.ForEach(callers, caller => caller.Dispose());
+        responses.Select(response => response.Body).ShouldBeUnique();
+    }
+
+    [Fact]
+    public async Task OutputCache_OfTheOwner_DoesNotRepeatALease()
+    {
+        var address = "";
+        await using var cluster = await ValueCluster.StartAsync(
+            instances: 1,
+            options => options.Cache = CacheMode.On,
+            services: services => AddLogins(services.AddOutputCache(), hasFallbackPolicy: false),
+            endpoints: app =>
+            {
+                app.Lifetime.ApplicationStarted.Register(() => address = app.Urls.First());
+                app.UseOutputCache();
+                MapEndpoints(app);
+                app.MapGet("/tenant/output", Guid.NewGuid).RequireShard(ShardKey.Header("X-Tenant")).CacheOutput(policy => policy.SetVaryByHost(false));
+            });
+        await Eventually.Until(() => IsSharedAsync(cluster, "anonymous", "", ""), "a cached response");
+        (await IsSharedAsync(cluster, "output", "", "")).ShouldBeTrue();
+
+        using var direct = await RawConnection.SendAsync(new(address), "/tenant/output", "X-Tenant: t");
+
+        var response = await direct.ReadAsync();
+        response["Age"].ShouldNotBeEmpty();
+        response["Divvy-Copies"].ShouldBeEmpty();
+    }
+
     private static async Task<bool> IsSharedAsync(ValueCluster cluster, string endpoint, string first, string second)
     {
         var bodies = new List<string>();

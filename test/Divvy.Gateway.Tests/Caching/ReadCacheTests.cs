@@ -33,6 +33,22 @@ public sealed class ReadCacheTests
     }
 
     [Fact]
+    public async Task Read_WhileALoadIsOverdue_GetsAnotherOne_WhoseValueStays()
+    {
+        var hung = Expect();
+        var first = ReadAsync();
+        await started.Task;
+        time.Advance(TimeSpan.FromSeconds(2));
+
+        Expect().SetResult(Value("later"));
+        (await ReadAsync().Within("the second load")).Value.ShouldBe("later");
+        hung.SetResult(Value("earlier"));
+
+        (await first).Value.ShouldBe("earlier");
+        (await ReadAsync()).ShouldBe(new ReadResult<string>(ReadOutcome.Hit, "later", null));
+    }
+
+    [Fact]
     public async Task Read_AfterTheValueExpired_LoadsOnceMore()
     {
         Expect().SetResult(Value("a"));

@@ -27,12 +27,15 @@ internal sealed class CacheLeaseMiddleware(ShardHost host)
     {
         if (IsWrite(context.Request.Method))
             return WriteAsync(context, admission, LeasedKey.HashOf(key ?? sentKey), next);
-        if (context.Request.Headers.ContainsKey(CopyProtocol.Header))
-            SharingReporter.Observe(context);
+        if (IsReadOfGateway(context.Request))
+            SharingReporter.Observe(context, isAdmitted: true);
         if (leases.HasHolders && (key ?? sentKey) is { } own)
             Lend(context, admission.Shard, own, sentKey ?? own);
         return next(context);
     }
+
+    public static bool IsReadOfGateway(HttpRequest request) =>
+        !IsWrite(request.Method) && request.Headers.ContainsKey(CopyProtocol.Header);
 
     private static bool IsWrite(string method) =>
         !HttpMethods.IsGet(method) && !HttpMethods.IsHead(method) && !HttpMethods.IsOptions(method)
@@ -67,7 +70,13 @@ internal sealed class CacheLeaseMiddleware(ShardHost host)
             || !CacheLeaseHeader.TryNumber(time, out var forMs))
             return;
         var token = leases.Grant(gateway, shard, LeasedKey.HashOf(key)!.Value, KeyHash.Of(sentKey), forMs);
-        if (token != 0)
+        if (token == 0)
+            return;
+        // An output cache has copied the headers by then. It would repeat the token in responses without a lease.
+        context.Response.OnStarting(() =>
+        {
             context.Response.Headers[CopyProtocol.Header] = token.ToString(CultureInfo.InvariantCulture);
+            return Task.CompletedTask;
+        });
     }
 }

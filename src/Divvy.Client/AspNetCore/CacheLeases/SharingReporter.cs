@@ -19,10 +19,14 @@ internal sealed class SharingReporter
     private readonly AuthenticationObserver? authentication;
     private volatile bool isAuthorized;
 
-    private SharingReporter(HttpContext context)
+    /// <summary>The request has been admitted to a shard, and another reporter has taken over.</summary>
+    private bool isReplaced;
+
+    private SharingReporter(HttpContext context, bool watchesSchemes)
     {
         this.context = context;
-        if (context.RequestServices is { } services && services.GetService<IAuthenticationSchemeProvider>() is not null)
+        if (watchesSchemes && context.RequestServices is { } services
+            && services.GetService<IAuthenticationSchemeProvider>() is not null)
             context.RequestServices = authentication = new AuthenticationObserver(services);
     }
 
@@ -30,9 +34,14 @@ internal sealed class SharingReporter
     public static SharingReporter? Current => Observed.Value;
 
     /// <summary>Observes a request until its response starts.</summary>
-    public static void Observe(HttpContext context)
+    /// <param name="context">The request.</param>
+    /// <param name="isAdmitted">False: it has just arrived, and its endpoint may require no shard.</param>
+    public static void Observe(HttpContext context, bool isAdmitted)
     {
-        var reporter = Observed.Value = new SharingReporter(context);
+        var former = Observed.Value?.context == context ? Observed.Value : null;
+        former?.isReplaced = true;
+        var reporter = Observed.Value = new SharingReporter(context, watchesSchemes: isAdmitted);
+        reporter.isAuthorized = former?.isAuthorized == true;
         context.Response.OnStarting(reporter.ReportAsync);
     }
 
@@ -41,6 +50,8 @@ internal sealed class SharingReporter
 
     private async Task ReportAsync()
     {
+        if (isReplaced)
+            return;
         var headers = context.Response.Headers;
         if (context.GetEndpoint()?.Metadata.GetMetadata<SharedResponseAttribute>() is not null)
         {

@@ -47,6 +47,8 @@ internal sealed class PeerMiddleware(RequestDelegate next, ShardHost host, IEnum
     {
         if (((IsFirst ? null : context.Features.Get<RequestArrival>()) ?? Receive(context)) is not { } arrival)
             return ShardProblems.UntrustedForwarderAsync(context, host);
+        if (arrival.IsFromPeer && CacheLeaseMiddleware.IsReadOfGateway(context.Request))
+            SharingReporter.Observe(context, isAdmitted: false);
         if (!context.Request.Path.StartsWithSegments(Root, StringComparison.Ordinal)
             || (context.Request.Path == RequestWarmUp.Path && host.Verifier.IsOwn(arrival.Peer)))
             return next(context);

@@ -46,6 +46,32 @@ public sealed class LoginTests
         (await world["k"].ItemsAsync()).ShouldHaveSingleItem();
     }
 
+    [Theory]
+    [InlineData("/other/k", "Authorization: expired at other")]
+    [InlineData("/cookie/k", "Cookie: .AspNetCore.cookie=ended")]
+    public async Task Request_WhoseLoginHasEndedAtTheEndpointsScheme_IsRejected(string path, string header)
+    {
+        await using var world = await StartAsync();
+
+        (await Web.PostAsync(world.Cluster.Instances[0], path, "one", header)).ShouldStartWith("401");
+
+        (await world["k"].ItemsAsync()).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task Key_OfAUserOfAnotherSchemeWithTheSameType_IsRejected()
+    {
+        await using var world = await StartAsync();
+
+        (await PostAsync(world, "/at/k", "Cookies sub=7")).ShouldStartWith("200");
+
+        (await PostAsync(world, "/staff/k", "Cookies sub=7")).ShouldStartWith("422");
+    }
+
+    [Fact]
+    public void Tenant_OfAnIdentityThatComparesExactly_IsFoundInAnyCase() =>
+        EntityCallContext.Of(new(new ExactIdentity(new Claim("TenantId", "acme")))).Tenant.ShouldBe("acme");
+
     [Fact]
     public async Task Policy_BesideASchemeThatNeedsItsMiddleware_AdmitsAnInstance()
     {
@@ -56,7 +82,8 @@ public sealed class LoginTests
 
     private static Task<World> StartAsync() => Web.StartAsync(Map, more: services =>
     {
-        services.AddAuthentication("own").AddScheme<AuthenticationSchemeOptions, HeaderLogin>("own", null);
+        services.AddAuthentication("own").AddScheme<AuthenticationSchemeOptions, HeaderLogin>("own", null)
+            .AddScheme<AuthenticationSchemeOptions, HeaderLogin>("other", null).AddCookie("cookie");
         services.AddAuthorizationBuilder().AddPolicy("anybody", policy => policy.RequireAssertion(_ => true));
         services.AddEntity<Strongbox>();
     });
@@ -69,8 +96,21 @@ public sealed class LoginTests
         routes.MapPost("/record/{id}", AppendAsync).WithIdempotencyKey();
         routes.MapPost("/user/{id}", AppendAsync).WithIdempotencyKey(IdempotencyScopes.SignedInUser);
         routes.MapPost("/at/{id}", AppendAsync).WithIdempotencyKeyAt<Probe>("id");
+        routes.MapPost("/staff/{id}", AppendAsync).WithIdempotencyKeyAt<Probe>("id")
+            .RequireAuthorization(new AuthorizeAttribute { AuthenticationSchemes = "other" });
+        foreach (var scheme in new[] { "other", "cookie" })
+        {
+            routes.MapPost($"/{scheme}/{{id}}", AppendAsync).WithIdempotencyKeyAt<Probe>("id")
+                .RequireAuthorization(new AuthorizeAttribute { AuthenticationSchemes = scheme }).AllowAnonymous();
+        }
 
         static Task AppendAsync(string id, EntityClient entities) => entities.Get<Probe>(id).AppendAsync("paid");
+    }
+
+    /// <summary>Like the identity of a JWT.</summary>
+    private sealed class ExactIdentity(params Claim[] claims) : ClaimsIdentity(claims, "jwt")
+    {
+        public override Claim? FindFirst(string type) => FindFirst(claim => claim.Type == type);
     }
 
     /// <summary>Reads <c>SCHEME CLAIM=VALUE ...</c>. Like Negotiate, it works only after its step in the middleware.</summary>
@@ -89,6 +129,7 @@ public sealed class LoginTests
         {
             _ when !isPrepared => throw new InvalidOperationException("The middleware has not run."),
             ["expired"] => AuthenticateResult.Fail("Ticket expired"),
+            ["expired", "at", var name] => name == Scheme.Name ? AuthenticateResult.Fail("Token expired") : AuthenticateResult.NoResult(),
             [var scheme, _, ..] parts => AuthenticateResult.Success(new(UserOf(scheme, parts[1..]), Scheme.Name)),
             _ => AuthenticateResult.Fail("It is no token."),
         });

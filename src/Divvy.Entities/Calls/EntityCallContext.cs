@@ -99,6 +99,8 @@ public sealed record EntityCallContext
         return message;
     }
 
-    private static string? FirstOf(ClaimsPrincipal user, string[] claims) =>
-        claims.Select(type => user.FindFirst(type)?.Value).FirstOrDefault(value => !string.IsNullOrEmpty(value));
+    /// <summary>The identity of a JWT compares the types of its claims exactly, unlike other identities.</summary>
+    private static string? FirstOf(ClaimsPrincipal user, string[] claims) => claims
+        .Select(type => user.FindFirst(claim => type.Equals(claim.Type, StringComparison.OrdinalIgnoreCase))?.Value)
+        .FirstOrDefault(value => !string.IsNullOrEmpty(value));
 }

@@ -36,7 +36,9 @@ internal sealed class RecordSearch
             AtEntity = RequestKeys.AtEntity(context, scope, declared),
         };
         caller = scope is null ? new(context) : null;
-        user = scope is null ? RequestCaller.DigestScheme(context.User) : RequestCaller.DigestUser(context.User);
+        user = scope is null
+            ? RequestCaller.DigestScheme(context.User, context)
+            : RequestCaller.DigestUser(context.User, context);
         Address = RequestCaller.DigestAddress(context.Request, hasDomain: scope == IdempotencyScopes.SignedInUser);
         Name = scoped;
         Fingerprint = fingerprint;

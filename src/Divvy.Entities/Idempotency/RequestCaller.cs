@@ -91,20 +91,27 @@ internal sealed class RequestCaller
         Digest(user, claim => CallerNames.TenantClaims.Contains(claim.Type));
 
     /// <summary>The same, unless no known claim names a person. Then any claim may.</summary>
-    public static ulong DigestUser(ClaimsPrincipal user)
+    /// <param name="user">The user.</param>
+    /// <param name="request">The request that the user has signed in to, if that is known.</param>
+    public static ulong DigestUser(ClaimsPrincipal user, HttpContext? request = null)
     {
         var claims = HasPerson(user)
             ? DigestSubject(user)
             : Digest(user, claim => !CallerNames.TokenClaims.Contains(claim.Type));
-        return DigestScheme(user) is not 0 and var scheme ? Digest($"{claims}/{scheme}") : claims;
+        return DigestScheme(user, request) is not 0 and var scheme ? Digest($"{claims}/{scheme}") : claims;
     }
 
     /// <summary>Two logins that name no issuer, such as cookies for customers and for staff, can give their users the
     /// same numbers. 0: the user has an issuer, or there is none.</summary>
-    public static ulong DigestScheme(ClaimsPrincipal user) =>
-        FindSubject(user) is { Issuer: ClaimsIdentity.DefaultIssuer, Subject.AuthenticationType: { } scheme }
-            ? Digest(scheme)
-            : 0;
+    public static ulong DigestScheme(ClaimsPrincipal user, HttpContext? request)
+    {
+        if (FindSubject(user) is not { Issuer: ClaimsIdentity.DefaultIssuer, Subject.AuthenticationType: { } type })
+            return 0;
+        // The application chooses the type, and can give two schemes the same one.
+        var ticket = request?.Features.Get<IAuthenticateResultFeature>()?.AuthenticateResult?.Ticket;
+        var schemes = ticket?.AuthenticationScheme.Split(';') ?? [];
+        return Digest(schemes is [] || schemes.Contains(type) ? type : $"{type}/{ticket!.AuthenticationScheme}");
+    }
 
     /// <summary>A digest of what may tell two callers with one identity apart; 0: there is nothing.</summary>
     /// <param name="context">The request.</param>
@@ -113,8 +120,8 @@ internal sealed class RequestCaller
     {
         var user = UserOf(context);
         if (user is not null && HasPerson(user))
-            return DigestScheme(user);
-        if (user is not null && DigestUser(user) is not Anonymous and var claims)
+            return DigestScheme(user, context);
+        if (user is not null && DigestUser(user, context) is not Anonymous and var claims)
             return claims;
         // A filter or a gateway can check it without signing anybody in.
         var token = context.Request.Headers.Authorization;

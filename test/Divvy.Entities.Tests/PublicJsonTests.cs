@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Divvy.Client.Calls;
 using Google.Protobuf;
 
@@ -14,6 +15,30 @@ public sealed class PublicJsonTests
         var sent = PublicJson.Of(ByteString.CopyFrom(stored), typeof(List<Lot>), serializer.Options);
 
         sent.ShouldBe("""[{"tags":{"#oil":1},"isCheap":false}]""");
+    }
+
+    [Fact]
+    public void Member_IsPrivateByItsDeclaration_NotByItsName()
+    {
+        var serializer = new JsonCallSerializer();
+        var stored = serializer.ToJson(new Badge("1234") { Code = "secret", Text = "hi" }, typeof(Badge));
+
+        var sent = PublicJson.Of(ByteString.CopyFrom(stored), typeof(Badge), serializer.Options);
+
+        sent.ShouldBe("""{"#text":"hi"}""");
+    }
+
+    public sealed class Badge(string number)
+    {
+        [JsonPropertyName("pin")]
+        private readonly string pin = number;
+
+        public string Code { private get; set; } = "";
+
+        [JsonPropertyName("#text")]
+        public string Text { get; set; } = "";
+
+        public bool Opens(string guess) => guess == pin + Code;
     }
 
     public sealed class Lot(decimal price)

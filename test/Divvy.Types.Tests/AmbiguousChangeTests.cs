@@ -45,6 +45,27 @@ public sealed class AmbiguousChangeTests
     }
 
     [Fact]
+    public void NewProperty_OverTheFieldOfAnother_OrWithASideEffect_IsRejected()
+    {
+        cluster.Deploy<Stock>();
+
+        cluster.Reject<AliasedStock>().Cause.ShouldContain("sets other members");
+        cluster.Reject<EmptiedStock>().Cause.ShouldContain("sets other members");
+    }
+
+    [Fact]
+    public void Hotfix_AfterARollback_DoesNotIgnoreTheMembersOfTheVersionThatWasRolledBack()
+    {
+        cluster.Deploy<List<Amount>>();
+        cluster.Deploy<List<Money>>();
+        cluster.Deploy<List<Amount>>();
+
+        var hotfix = cluster.Deploy<Amount[]>();
+
+        Should.Throw<Exception>(() => hotfix.ReadFromReleasedCaller("""[{"cents":1,"currency":"EUR"}]""")).Message.ShouldContain("currency");
+    }
+
+    [Fact]
     public void JsonObject_IgnoresCase_AsItsInitializerDoes()
     {
         var version = cluster.Deploy<Profile>();
@@ -74,6 +95,23 @@ public sealed class AmbiguousChangeTests
     }
 
     [Fact]
+    public void Member_ThatMovesToANewDerivedType_IsRejected()
+    {
+        cluster.Deploy<List<Card>>();
+
+        cluster.Reject<List<Payment>>().Cause.ShouldContain(nameof(Card));
+    }
+
+    [Fact]
+    public void Flags_OnAnEnumThatWasRenumbered_NameTheStoredNumbers()
+    {
+        cluster.Deploy<List<Grade>>();
+        cluster.Deploy<List<SwappedGrade>>();
+
+        cluster.Reject<List<GradeBits>>().Cause.ShouldContain("other numbers");
+    }
+
+    [Fact]
     public void Migration_OfATypeToItself_IsRejected()
     {
         Should.Throw<ArgumentException>(() => cluster.Deploy<int>(store => store.AddMigration<int?, int>(most => most ?? 3)));
@@ -94,6 +132,20 @@ public sealed class AmbiguousChangeTests
     public record Entry(int Euros);
 
     public sealed record Credit(int Euros) : Entry(Euros);
+
+    public sealed record Card(int Euros, string Digits);
+
+    [JsonDerivedType(typeof(CardPayment), "card")]
+    public record Payment(int Euros);
+
+    public sealed record CardPayment(int Euros, string Digits) : Payment(Euros);
+
+    public enum Grade { None, One, Two }
+
+    public enum SwappedGrade { None, Two, One }
+
+    [Flags]
+    public enum GradeBits { None = 0, Two = 1, One = 2 }
 
     public sealed class Review
     {
@@ -125,6 +177,33 @@ public sealed class AmbiguousChangeTests
         public T First { get; set; }
 
         public T Second { get; set; }
+    }
+
+    public class Stock
+    {
+        public int Count { get; set; }
+    }
+
+    public sealed class AliasedStock
+    {
+        private int count;
+
+        public int Count { get => count; set => count = value; }
+
+        public int Quantity { get => count; set => count = value; }
+    }
+
+    public sealed class EmptiedStock : Stock
+    {
+        public bool IsEmpty
+        {
+            get;
+            set
+            {
+                field = value;
+                Count = value ? 0 : Count;
+            }
+        }
     }
 
     public class Pet

@@ -21,6 +21,7 @@ public sealed class MigrationSourceTests
         cluster.Deploy<Pet>(store => store.AddMigration<Before.PetV1, Pet>(old => new(old.Owner.Phone)));
 
         cluster.Reject<Pet>(store => store.AddMigration<After.PetV1, Pet>(old => new(old.Owner.Mobile))).Cause.ShouldContain("phone");
+        cluster.Reject<Pet>(store => store.AddMigration<After.OldPet, Pet>(old => new(old.Owner.Mobile))).Cause.ShouldContain("phone");
     }
 
     public sealed record Pet(string Contact);
@@ -47,6 +48,8 @@ public sealed class MigrationSourceTests
         public sealed record Bill(Price Charged, Price Listed);
 
         public sealed record Owner(string Mobile);
+
+        public sealed record OldPet(Owner Owner);
 
         public sealed record PetV1(Owner Owner);
     }

@@ -72,6 +72,8 @@ internal sealed class BuildShapes
             return DifferenceKind.Forwarding;
         if (InitialValues.Varies(property, owner, ((JsonCallSerializer)catalog.Serializer).Comparer))
             return DifferenceKind.VaryingDefault;
+        if (InitialValues.IsShared(property, owner))
+            return DifferenceKind.SharedDefault;
         if (InitialValues.IsLost(property, owner))
             return DifferenceKind.LostDefault;
         var isAlwaysWritten = type.Find(member) is { IsOmissible: false };

@@ -44,6 +44,11 @@ internal static class InitialValues
         || (TryGet(property, owner, out var first) && Enumerable.Range(0, Samples).Any(
             _ => TryGet(property, owner, out var next) && comparer.FindDifference(first, next) is not null));
 
+    /// <summary>Whether new objects have one object in a member, which each of them can change.</summary>
+    public static bool IsShared(JsonPropertyInfo property, JsonTypeInfo owner) =>
+        TryGet(property, owner, out var first) && TryGet(property, owner, out var second)
+        && SharedObjects.Exist(first, second);
+
     /// <summary>Whether the type's code gives a member an initial value that reading does not give it.</summary>
     public static bool IsLost(JsonPropertyInfo property, JsonTypeInfo owner)
     {

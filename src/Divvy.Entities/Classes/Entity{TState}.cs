@@ -102,19 +102,27 @@ public abstract class Entity<
     }
 
     /// <summary>The application's code can return an object that it shares, such as a static <c>Empty</c>. So the
-    /// state is a copy, unless it cannot be written yet.</summary>
+    /// state is a copy. One that a copy would change, or that cannot be written yet, is checked for such an object.
+    /// </summary>
     private TState NewState(ShardStoreOptions options)
     {
         var created = createState();
-        if (!HasMutableState || options.Serializer is not JsonCallSerializer { CheckedOptions: not null } serializer)
+        if (!HasMutableState || options.Serializer is not JsonCallSerializer serializer)
+            return created;
+        if (serializer.CheckedOptions is null && !SharedObjects.Exist(created, createState()))
             return created;
         try
         {
             return serializer.Read<TState>(serializer.ToJson(created, typeof(TState)));
         }
-        catch (NotSupportedException)
+        catch (NotSupportedException failure)
         {
-            return created;
+            return SharedObjects.Exist(created, createState())
+                ? throw new InvalidOperationException(
+                    $"The initial state of {GetType().Name} has an object that all entities share, and Divvy cannot"
+                        + $" copy it. Create new objects for each entity. {failure.Message}",
+                    failure)
+                : created;
         }
     }
 

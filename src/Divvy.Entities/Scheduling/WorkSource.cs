@@ -123,7 +123,9 @@ internal abstract class WorkSource : ITurnSource
         if (step is WorkStep.Keep or WorkStep.Remove)
             return step;
         var told = DroppedWork.FailureOf(Message) with { MayHaveRun = isHalfDone };
-        var call = step == WorkStep.HandleFailure ? Message.OnFailure.ToMessage(told.ToBytes(), Message) : null;
+        var call = step == WorkStep.HandleFailure
+            ? Message.OnFailure.ToMessage(told.ToBytes(), Message, turn.Context.CanStore)
+            : null;
         if (call is not null && turn.Context.CanStore(call))
         {
             HandOver(turn, call, turn.CauseOf("failure"));

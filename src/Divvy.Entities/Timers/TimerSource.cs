@@ -75,7 +75,9 @@ internal sealed class TimerSource(string name, StoredTimer? known = null) : Work
         var failed = new Message(timer.Message) { Error = $"{HalfDoneCause}: {failure.Error}" };
         var step = WorkMachine.Next(State with { IsHalfDone = true }, command);
         var told = FinalFailure.Of(failed, failure) with { IsCancelled = true };
-        var call = step == WorkStep.HandleFailure ? failed.OnFailure.ToMessage(told.ToBytes(), failed) : null;
+        var call = step == WorkStep.HandleFailure
+            ? failed.OnFailure.ToMessage(told.ToBytes(), failed, turn.Context.CanStore)
+            : null;
         if (call is not null && turn.Context.CanStore(call))
         {
             HandOver(turn, call, Cause.IsEmpty ? Cause : Causes.Of($"{Cause.ToBase64()}/abandoned"));

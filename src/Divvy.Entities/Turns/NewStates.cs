@@ -1,4 +1,5 @@
 using Divvy.Client.Calls;
+using Divvy.Client.Calls.Json;
 
 namespace Divvy.Entities;
 
@@ -16,7 +17,8 @@ internal static class NewStates
         {
             return context.Save(holder);
         }
-        catch (NotSupportedException) when (context.Store.Serializer is JsonCallSerializer)
+        catch (NotSupportedException failure)
+            when (context.Store.Serializer is JsonCallSerializer && !WriteFailure.IsOfClass(failure))
         {
             return Incomplete;
         }

@@ -156,7 +156,7 @@ internal sealed class TurnObjects(EntityTurn turn, Activation activation, Stored
         var mayNeedDraft = isCleared
             && (turn.Hosted!.Initial?.Varies == true || !Resident.AreEqual(state, turn.Hosted.Initial?.Bytes));
         // The next turn must see the same state as after a restart (E35).
-        if (mayNeedDraft || (isInexact && next is not null))
+        if (mayNeedDraft || (isInexact && next is not null) || state == NewStates.Incomplete)
             Discard();
     }
 

@@ -243,6 +243,8 @@ internal static class ChangeTexts
     {
         DifferenceKind.VaryingDefault =>
             $"the new member {subject}.{member} has another default each time that a stored value is read",
+        DifferenceKind.SharedDefault =>
+            $"all stored values would share one object in the new member {subject}.{member}, and see its changes",
         DifferenceKind.LostDefault =>
             $"stored values would not get the initial value of the new member {subject}.{member}",
         DifferenceKind.MissingDefault =>
@@ -274,6 +276,7 @@ internal static class ChangeTexts
             + " attribute with 'field:'.",
         DifferenceKind.ReusedPosition => $"Keep '{difference.Details.Written}' before it.",
         DifferenceKind.VaryingDefault => "Give it a constant default or none, and set it in a method.",
+        DifferenceKind.SharedDefault => "Create a new object in its initializer.",
         DifferenceKind.MissingDefault => "Give the parameter a default value, or make it nullable.",
         DifferenceKind.Forwarding => "Give it [JsonIgnore], or remove its setter.",
         DifferenceKind.UnwritableDefault => "Make it nullable, or make it a property with an initializer.",

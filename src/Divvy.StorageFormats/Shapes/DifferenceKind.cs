@@ -123,4 +123,7 @@ internal enum DifferenceKind
 
     /// <summary>A property is new, and its setter has no field of its own to write.</summary>
     Forwarding,
+
+    /// <summary>A member is new, and all stored values would get one object for it, which they can change.</summary>
+    SharedDefault,
 }

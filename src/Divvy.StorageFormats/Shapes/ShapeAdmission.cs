@@ -213,10 +213,10 @@ internal sealed class ShapeAdmission
     {
         if (!IsNew)
         {
-            var skips = !record.Running.Contains(own) && Lineage(last).Skip(2).Contains(own);
+            var skips = !record.Running.Contains(own) && next.LineageOf(last).Skip(2).Contains(own);
             return skips ? ChangePolicy.Skipping(ShapeComparison.Of(versions[last], versions[own])) : [];
         }
-        var earlier = Lineage(last).Skip(1).Select(index => versions[index]);
+        var earlier = next.LineageOf(last).Skip(1).Select(index => versions[index]);
         var unclear = ReusedNames.Find(versions[own], versions[last], earlier)
             .Concat(ReusedNames.FindPositions(versions[own], versions[last], versions))
             .Concat(ReusedNames.FindElements(versions[own], versions[last], versions))
@@ -224,13 +224,6 @@ internal sealed class ShapeAdmission
         return applicant.CheckDefault is { } check
             ? unclear.Concat(ChangePolicy.WrongDefaults(ShapeComparison.Of(versions[last], versions[own]), check))
             : unclear;
-    }
-
-    /// <summary>A version, the one that it has replaced, and so on.</summary>
-    private IEnumerable<int> Lineage(int version)
-    {
-        for (long index = version; index >= 0; index -= 1L + next.Versions[(int)index].RolledBack)
-            yield return (int)index;
     }
 
     /// <summary>After a rollback, the version that has run last is not the one that was recorded last.</summary>

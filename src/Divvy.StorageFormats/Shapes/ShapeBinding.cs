@@ -23,7 +23,8 @@ internal sealed class ShapeBinding
         accepted.UnionWith(isAdmitted ? build.Accepted : record.Versions.SelectMany(one => one.Changes.Accepted));
         var own = isAdmitted ? ShapeAdmission.PositionOf(record, ShapeRecord.FingerprintOf(build)) : versions.Count;
         var shapes = ShapeIndex.Of(build);
-        histories = TypeHistory.Of(shapes, versions, own);
+        var lineage = isAdmitted && own < versions.Count ? record.LineageOf(own).ToHashSet() : null;
+        histories = TypeHistory.Of(shapes, versions, own, lineage);
         HasHistory = versions.Count > (isAdmitted ? 1 : 0);
         Forms = StoredForms.Of(shapes, record, versions, own);
         foreach (var type in build.Types_.Where(type => type.IsNumbered))

@@ -271,7 +271,9 @@ internal sealed class ShapeComparison
 
     private void CompareValues(TypeShape written, TypeShape read, Site at)
     {
-        var isRaw = read.Kind is TypeKind.Any or TypeKind.Opaque or TypeKind.Names;
+        // An enum that gains or loses [Flags] has no history, so it has the numbers of its code.
+        var isRaw = read.Kind is TypeKind.Any or TypeKind.Opaque or TypeKind.Names
+            || (written.IsNumbered && read.IsNumbered && written.Kind != read.Kind);
         if (isRaw && writer.Reach([written.Name]).FirstOrDefault(IsRenumbered) is { } renumbered)
             at.Add(DifferenceKind.RawNumbers, renumbered, read);
         if (read.Kind == TypeKind.Any)
@@ -403,8 +405,7 @@ internal sealed class ShapeComparison
         CompareRules(written.Rules, read.Rules, written, read, at);
         CompareForms(written.WrittenBy, read.WrittenBy, written, read, at);
         // Its values have no discriminator, so they would be read as the base type.
-        var becomesBase = writer.HasRules && written.Derived.Count == 0 && written.Text != read.Text
-            && read.Derived.Any(derived => reader[derived.Type].Text == written.Text);
+        var becomesBase = writer.HasRules && read.Derived.Any(derived => TakesOver(derived, written, read));
         if (becomesBase || (written.Derived.Count > 0 && written.Discriminator != read.Discriminator))
             at.Add(DifferenceKind.OtherType, written, read);
         foreach (var derived in written.Derived)
@@ -420,6 +421,17 @@ internal sealed class ShapeComparison
             CompareForms(derived.WrittenBy, same.WrittenBy, written, read, at);
             Compare(derived.Type, same.Type, at with { Position = new(read.Name, derived.Name) });
         }
+    }
+
+    /// <summary>Whether a new derived type has the name of the written type, or a member that the base has lost.
+    /// </summary>
+    private bool TakesOver(MemberShape derived, TypeShape written, TypeShape read)
+    {
+        if (written.FindDerived(derived.Name) is not null || written.Form is TypeShape.Abstract)
+            return false;
+        var type = reader[derived.Type];
+        return (written.Text != read.Text && type.Text == written.Text)
+            || written.Data.Any(member => read.Find(member.Name) is null && type.Find(member.Name) is not null);
     }
 
     private void CompareMembers(TypeShape written, TypeShape read, Site at)

@@ -73,6 +73,13 @@ internal sealed partial class ShapeRecord
         return packed[..(sizeof(int) + written)];
     }
 
+    /// <summary>A version, the one that it has replaced, and so on.</summary>
+    public IEnumerable<int> LineageOf(int version)
+    {
+        for (long index = version; index >= 0; index -= 1L + Versions[(int)index].RolledBack)
+            yield return (int)index;
+    }
+
     /// <summary>The complete shapes of each version.</summary>
     public List<ShapeIndex> Unfold()
     {

@@ -18,25 +18,43 @@ internal sealed class TypeHistory(TypeShape own, IReadOnlyList<TypeShape> earlie
         All.SelectMany(type => type.Members).Where(member => own.Find(member.Name) is null);
 
     /// <summary>Whether a later version stores a member that the type lacks.</summary>
-    public bool HasNewerMembers => later.SelectMany(type => type.Data).Any(member => own.Find(member.Name) is null);
+    public bool HasNewerMembers => later.Concat(RolledBack).SelectMany(type => type.Data)
+        .Any(member => own.Find(member.Name) is null && (IsOfRolledBack(member.Name) || IsLater(member.Name)));
+
+    /// <summary>Those of the earlier types that the build does not descend from, because they were rolled back.
+    /// </summary>
+    private List<TypeShape> RolledBack { get; init; } = [];
 
     /// <summary>Finds the history of each class, struct and enum of a build that has one.</summary>
     /// <param name="build">The build.</param>
     /// <param name="versions">The recorded versions.</param>
     /// <param name="position">The build's index among them, or their number if it is not recorded.</param>
-    public static Dictionary<string, TypeHistory> Of(ShapeIndex build, IReadOnlyList<ShapeIndex> versions, int position)
+    /// <param name="lineage">The versions that the build descends from; null: all earlier ones.</param>
+    public static Dictionary<string, TypeHistory> Of(
+        ShapeIndex build, IReadOnlyList<ShapeIndex> versions, int position, IReadOnlySet<int>? lineage = null)
     {
         var pairs = from index in Enumerable.Range(0, versions.Count).Reverse()
                     where index != position
                     from pair in ShapeComparison.Of(versions[index], build).Pairs
-                    group (pair.Written, IsLater: index > position) by pair.Read.Name;
+                    group (pair.Written, Index: index) by pair.Read.Name;
         return pairs.ToDictionary(
             found => found.Key,
-            found => new TypeHistory(build[found.Key], Side(found, isLater: false), Side(found, isLater: true)));
+            found => new TypeHistory(
+                build[found.Key], Side(found, index => index < position), Side(found, index => index > position))
+            {
+                RolledBack = FindRolledBack(found),
+            });
 
-        static List<TypeShape> Side(IEnumerable<(TypeShape Type, bool IsLater)> found, bool isLater) =>
+        // Versions share the object of a type that has not changed.
+        List<TypeShape> FindRolledBack(IEnumerable<(TypeShape, int)> found) =>
         [
-            .. found.Where(one => one.IsLater == isLater).Select(one => one.Type)
+            .. Side(found, index => index < position && lineage?.Contains(index) == false).Except<TypeShape>(
+                Side(found, index => lineage?.Contains(index) == true), ReferenceEqualityComparer.Instance),
+        ];
+
+        static List<TypeShape> Side(IEnumerable<(TypeShape Type, int Index)> found, Func<int, bool> counts) =>
+        [
+            .. found.Where(one => counts(one.Index)).Select(one => one.Type)
                 .Distinct<TypeShape>(ReferenceEqualityComparer.Instance),
         ];
     }
@@ -79,10 +97,18 @@ internal sealed class TypeHistory(TypeShape own, IReadOnlyList<TypeShape> earlie
     /// or a later one has added it and has not set it. Null: the record does not say.</summary>
     public bool? CanIgnore(JsonProperty member)
     {
-        var added = later.Select(type => type.Find(member.Name)).Where(one => one is { IsComputed: false }).ToList();
+        var newer = IsOfRolledBack(member.Name) ? later.Concat(RolledBack) : later;
+        var added = newer.Select(type => type.Find(member.Name)).Where(one => one is { IsComputed: false }).ToList();
         if (added.Count == 0)
             return earlier.Any(type => type.Find(member.Name) is not null) ? true : null;
         var defaults = added.Select(one => one!.DefaultJson).Where(json => json is not "").ToList();
         return defaults.Count == 0 ? null : defaults.Contains(member.Value.GetRawText());
     }
+
+    private bool IsLater(string member) => later.Any(type => type.Find(member) is { IsComputed: false });
+
+    /// <summary>Whether only versions that were rolled back have had a member, so that nobody has removed it.</summary>
+    private bool IsOfRolledBack(string member) => !own.HasRemoved(member) && earlier.All(
+        type => RolledBack.Contains(type, ReferenceEqualityComparer.Instance)
+            || (type.Find(member) is not { IsComputed: false } && !type.HasRemoved(member)));
 }

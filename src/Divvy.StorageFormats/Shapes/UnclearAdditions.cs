@@ -24,18 +24,25 @@ internal static class UnclearAdditions
     /// So it is checked as if it were stored in the place of its target.</summary>
     private static IEnumerable<ShapeChange> FindChangedSources(ShapeIndex predecessor, ShapeIndex build)
     {
-        return from before in SourcesOf(predecessor)
-               join now in SourcesOf(build) on (before.Place.Id, before.Text) equals (now.Place.Id, now.Text)
+        var earlier = SourcesOf(predecessor).ToList();
+        var later = SourcesOf(build).ToList();
+        return from before in earlier
+               join now in later on before.Place.Id equals now.Place.Id
+               where before.Text == now.Text || (before.Target == now.Target && IsRenamed(before.Text, now.Text))
                let comparison = ShapeComparison.Of(Only(predecessor, before.Place), Only(build, now.Place))
                where comparison.Differences.Any(IsLoss)
                from change in ChangePolicy.Forward(comparison, new() { HasRules = true }, isPredecessor: _ => true)
                select change;
 
-        static IEnumerable<(Place Place, string Text)> SourcesOf(ShapeIndex version) =>
+        bool IsRenamed(string before, string now) =>
+            !later.Exists(one => one.Text == before) && !earlier.Exists(one => one.Text == now || one.Target == now);
+
+        static IEnumerable<(Place Place, string Text, string Target)> SourcesOf(ShapeIndex version) =>
             from place in version.Places.Values
             where !place.IsTransient
-            from source in version.Reach([place.Type]).SelectMany(type => type.Formers).Distinct()
-            select (new Place(place) { Type = source }, version[source].Text);
+            from target in version.Reach([place.Type])
+            from source in target.Formers
+            select (new Place(place) { Type = source }, version[source].Text, target.Text);
 
         static ShapeIndex Only(ShapeIndex version, Place place) =>
             version with { Places = new Dictionary<string, Place> { [place.Id] = place } };

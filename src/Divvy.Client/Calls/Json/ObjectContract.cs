@@ -249,9 +249,11 @@ internal sealed class ObjectContract(JsonTypeInfo info, JsonSerializerOptions pl
         else if (field.FieldType == typeof(object))
             property.ShouldSerialize = (_, value) => value?.GetType() != typeof(object);
         // The member stays in the JSON, because stored shapes have it.
-        if (TypeLayout.IsCachedHash(field))
+        var constructor = info.CreateObject is null ? info.ConstructorAttributeProvider as ConstructorInfo : null;
+        if (CachedHash.IsSetOnDemand(field) || (constructor is not null && CachedHash.IsSetBy(constructor, field)))
         {
-            property.Get = _ => field.FieldType == typeof(int) ? 0 : null;
+            var unset = CachedHash.UnsetValueOf(field);
+            property.Get = _ => unset;
             property.Set = static (_, _) => { };
         }
 

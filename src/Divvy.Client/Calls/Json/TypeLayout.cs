@@ -110,20 +110,21 @@ internal static class TypeLayout
         && !(MethodCode.Of(setter) is [{ Argument: 0 }, { Argument: 1 }, { Name: "stfld" } store, { Name: "ret" }]
             && store.Member?.Equals(FieldOf(member)) == true);
 
-    /// <summary>Whether a property has a setter, but no field of its own.</summary>
-    public static bool SetsOtherMembers(ICustomAttributeProvider? member) =>
-        member is PropertyInfo property && HasCustomSetter(property)
-        && (FieldOf(property) is { } returned
-            ? returned.IsPublic
-            : !Fields(property.DeclaringType!).Any(field => IsNamedLike(field, property)));
+    /// <summary>Whether a property's setter has no field of its own, or also sets the data of another member.</summary>
+    public static bool SetsOtherMembers(ICustomAttributeProvider? member)
+    {
+        if (member is not PropertyInfo { SetMethod: { } setter, DeclaringType: { } type } property
+            || IsGenerated(setter))
+            return false;
+        if ((FieldOf(property) ?? Fields(type).FirstOrDefault(field => IsNamedLike(field, property))) is not { } own)
+            return true;
+        var others = type.GetProperties().Where(one => one.Name != property.Name && one.CanWrite && !IsIgnored(one));
+        var written = MethodCode.Of(setter).Where(one => one.Name is "stfld" or "call" or "callvirt")
+            .Select(one => one.Member).OfType<MemberInfo>().ToList();
+        return own.IsPublic || others.Any(other => IsWritten(other.SetMethod) || IsWritten(FieldOf(other)));
 
-    /// <summary>Whether a field keeps the result of its type's <c>GetHashCode</c>, which differs between processes.
-    /// </summary>
-    public static bool IsCachedHash(FieldInfo field) =>
-        !field.IsPublic && (field.FieldType == typeof(int) || field.FieldType == typeof(int?))
-        && field.DeclaringType!.GetMethod(nameof(GetHashCode), Declared, Type.EmptyTypes) is { } hash
-        && MethodCode.Of(hash)
-            .Any(one => one.Name is "stfld" && one.Member?.HasSameMetadataDefinitionAs(field) == true);
+        bool IsWritten(MemberInfo? target) => target is not null && written.Exists(target.HasSameMetadataDefinitionAs);
+    }
 
     public static bool IsLazy(FieldInfo field) =>
         field.FieldType.IsGenericType && field.FieldType.GetGenericTypeDefinition() == typeof(Lazy<>);

@@ -84,9 +84,12 @@ internal sealed class ValueComparer(JsonSerializerOptions options)
 
     private static bool IsEmpty(object? value) => value is null or "" or ICollection { Count: 0 };
 
-    /// <summary>Whether a field is public, or is that of a public automatic property.</summary>
-    private static bool IsExposed(FieldInfo field) => field.IsPublic || (field.Name is ['<', ..]
-        && field.DeclaringType!.GetProperties().Any(property => property.Name == TypeLayout.NameOf(field)));
+    /// <summary>Whether a field is public, or is that of a public property that is automatic or can be set.
+    /// </summary>
+    private static bool IsExposed(FieldInfo field) => field.IsPublic || field.DeclaringType!.GetProperties().Any(
+        property => field.Name is ['<', ..]
+            ? property.Name == TypeLayout.NameOf(field)
+            : property.GetSetMethod() is not null && TypeLayout.FieldOf(property) == field);
 
     private static bool IsExtensionData(FieldInfo field) => field.DeclaringType!.GetProperties().Any(
         property => property.IsDefined(typeof(JsonExtensionDataAttribute)) && TypeLayout.FieldOf(property) == field);
@@ -126,7 +129,7 @@ internal sealed class ValueComparer(JsonSerializerOptions options)
     private static string? Verdict(bool isSame) => isSame ? null : "";
 
     private static bool IsCache(FieldInfo field) =>
-        TypeLayout.IsCachedHash(field) || (TypeLayout.IsLazy(field) && !TypeLayout.MayHoldArguments(field));
+        CachedHash.IsIn(field) || (TypeLayout.IsLazy(field) && !TypeLayout.MayHoldArguments(field));
 
     private static object? ValueOf(FieldInfo field, object owner)
     {

@@ -9,6 +9,10 @@ namespace Divvy.Client.Calls.Json;
 internal static class WriteFailure
 {
     private const int MaxDepth = 70;
+    private const string OfClass = "Divvy.IsOfClass";
+
+    /// <summary>Whether a write has failed because of an object's class, and not because a member is unset.</summary>
+    public static bool IsOfClass(NotSupportedException failure) => failure.Data.Contains(OfClass);
 
     public static NotSupportedException Explain(object? value, JsonTypeInfo info, Exception failure)
     {
@@ -32,11 +36,29 @@ internal static class WriteFailure
         var remedy = value is not null && ValueComparer.IsDefault(value)
             ? "It has not been set. Set it, give it an initial value, or make it nullable."
             : "[JsonIgnore] excludes a member.";
-        return new NotSupportedException(
+        var explained = new NotSupportedException(
             member is null
                 ? $"Cannot serialize {root}. {reason}"
                 : $"Cannot serialize {root} because of {member}. {reason} {remedy}",
             failure);
+        if (value is not (null or ValueType) && IsRejected(value, info))
+            explained.Data[OfClass] = true;
+        return explained;
+    }
+
+    private static bool IsRejected(object value, JsonTypeInfo info)
+    {
+        try
+        {
+            info.OnSerializing?.Invoke(value);
+            // The serializer itself rejects a class such as a delegate. A plain object stands for a later value.
+            return info.Kind == JsonTypeInfoKind.None && info.Type != typeof(object)
+                && TypeLayout.IsFramework(value.GetType());
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            return failure is JsonException { Path: null };
+        }
     }
 
     private static Part? FindFailingPart(object value, JsonTypeInfo info)

@@ -18,7 +18,9 @@ internal static class NodeOmissions
             yield return Omissions.DataInMemory;
         if (hasData && settings.DiscoversPeers)
             yield return Omissions.NoListOfPeers;
-        if (settings.Admin is not null && string.IsNullOrWhiteSpace(options.Access.UsersFile))
+        var hasUsers = !string.IsNullOrWhiteSpace(options.Access.UsersFile)
+            && !"admin".Equals(options.Access.Anonymous?.Trim(), StringComparison.OrdinalIgnoreCase);
+        if (settings.Admin is not null && !hasUsers)
             yield return Omissions.NoUsers;
         if (!options.Access.StrictRoles)
             yield return Omissions.LooseRoles;

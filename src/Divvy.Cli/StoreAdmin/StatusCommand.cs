@@ -49,7 +49,7 @@ internal static class StatusCommand
                 status.RaftAppliedIndex,
                 [.. status.Errors]);
         }
-        catch (CommandException failure)
+        catch (CommandException failure) when (failure.Code != ExitCode.Denied)
         {
             return new EndpointStatus(
                 endpoint.Authority, null, Unreachable, null, null, null, null, null, null, null, [failure.Message]);

@@ -41,9 +41,10 @@ internal sealed class ImportComparison(IEnumerable<string> knownClasses)
     public int CountTakenBack() => (sharesContent ? revivedStates : 0)
         + entities.Values.Count(one => one.IsInFile && (one.Facts > 0 || one.GetsValuesBack) && IsEntity(one));
 
-    /// <summary>How many stored entities, records of requests and used checkpoints the file lacks.</summary>
-    public int CountOthers() => epochs.Count + entities.Values.Count(one =>
-        one.Facts > 0 && (one.Class is NoClass || (!one.IsInFile && IsEntity(one))));
+    /// <summary>How many stored entities, records of requests and used checkpoints the file lacks. Each value counts
+    /// as an entity, because it can be the state of a class that is newer than the file.</summary>
+    public int CountOthers() =>
+        epochs.Count + entities.Values.Count(one => one.Facts > 0 && (one.Class is NoClass || !one.IsInFile));
 
     public void AddStored(ValueView value)
     {

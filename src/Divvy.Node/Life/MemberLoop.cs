@@ -65,10 +65,11 @@ internal sealed class MemberLoop(
             var stops = identity.Card.Stops;
             var answers = await ObserveAsync(cancellationToken);
             RejectClone(answers);
-            // After a recovery on two survivors, each has removed the other. Neither may give up its data.
+            // After a recovery on two survivors, each has removed the other. Neither may give up its data, not
+            // even for a node that has joined the other since.
             var removers = answers.Where(answer => answer.IsRemoved).ToLookup(one => members.WasRemoved(one.Card.Id));
             CheckRivals(removers[true].FirstOrDefault()?.Card);
-            if (removers[false].Any())
+            if (removers[false].Any() && !removers[true].Any())
             {
                 world.Logger.Removed(isLeaving() ? LogLevel.Information : LogLevel.Warning, config.Name);
                 return;

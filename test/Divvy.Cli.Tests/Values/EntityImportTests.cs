@@ -135,7 +135,7 @@ public sealed class EntityImportTests : IAsyncLifetime
     {
         await FailHalfwayAsync(flags);
 
-        foreach (var command in (string[])["safe", "doctor", "ns resume default", "values export - --consistent"])
+        foreach (var command in (string[])["safe", "doctor", "ns resume default", "values export - --consistent", "values export -"])
         {
             var console = new CapturedConsole().With("DIVVY_SERVER", $"{cluster.Address}").With("DIVVY_TOKEN", "admin");
             (await console.RunAsync(command.Split(' '))).ShouldNotBe(ExitCode.Ok, command);

@@ -62,5 +62,15 @@ public sealed class ImportComparisonTests
         comparison.CountOthers().ShouldBe(2);
     }
 
+    [Fact]
+    public void State_OfAClassThatTheFileDoesNotKnow_IsAnOther()
+    {
+        var comparison = new ImportComparison(["Account"]);
+
+        comparison.AddStored(ValueOf("ann", "Wallet", "35"u8.ToArray()));
+
+        comparison.CountOthers().ShouldBe(1);
+    }
+
     private static ValueView ValueOf(string key, string name, byte[] bytes) => new(key, bytes, name);
 }

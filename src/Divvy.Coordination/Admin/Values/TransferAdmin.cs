@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Divvy.Client.Etcd;
+using Divvy.Coordination.Safety;
 using Divvy.Core.Keys;
 using Divvy.Ownership.Values;
 using Divvy.Rpc;
@@ -13,8 +14,11 @@ internal sealed class TransferAdmin(AdminServices services)
 {
     private const int MaxConcurrentShards = 16;
 
+    /// <exception cref="AdminException">409: the values are a mix that an unfinished import has left.</exception>
     public async Task<ValuesVersion> GetVersionAsync(string space, CancellationToken cancellationToken)
     {
+        if (UnfinishedImport.Find(space, services.Find(space).Config?.Pauses ?? []) is var (problem, remedy))
+            throw AdminException.Conflict($"{problem}: {remedy}");
         if (await IsStrandedAsync(space, cancellationToken).ConfigureAwait(false))
             return new(null, IsStranded: true);
         ulong[] hashes = [.. services.Find(space).Shards.Values.Select(shard => shard.Record.Range.Last).Order()];

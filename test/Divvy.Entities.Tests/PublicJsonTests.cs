@@ -1,6 +1,10 @@
 using System.Text.Json.Serialization;
 using Divvy.Client.Calls;
+using Divvy.Entities.Tests.Fixtures;
+using Divvy.TestKit;
 using Google.Protobuf;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Divvy.Entities.Tests;
 
@@ -28,6 +32,25 @@ public sealed class PublicJsonTests
         sent.ShouldBe("""{"#text":"hi"}""");
     }
 
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task Stream_OfAnEntity_HasNoPrivateFields()
+    {
+        await using var world = await Web.StartAsync(
+            routes => routes.MapGet("/lots", (EntityClient entities) => entities.Get<LotBoard>("k").ToEventStream()),
+            more: services => services.AddEntity<LotBoard>(),
+            instances: 1);
+        await world.ClientFor("k").Get<LotBoard>("k").OfferAsync();
+
+        using var body = new StreamReader(await world.Cluster.Instances[0].CreateClient().GetStreamAsync("/lots?after=0"));
+
+        string? line;
+        do
+            line = await body.ReadLineAsync().Within("the event");
+        while (line?.StartsWith("data:", StringComparison.Ordinal) == false);
+        line.ShouldBe("""data: {"tags":{},"isCheap":false}""");
+    }
+
     public sealed class Badge(string number)
     {
         [JsonPropertyName("pin")]
@@ -49,4 +72,9 @@ public sealed class PublicJsonTests
 
         public bool IsCheap => reserve < 10;
     }
+}
+
+public sealed class LotBoard : Entity<int, PublicJsonTests.Lot>
+{
+    public void Offer() => Publish(new(5000));
 }

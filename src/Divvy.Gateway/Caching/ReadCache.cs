@@ -158,8 +158,12 @@ internal sealed class ReadCache<TId, TValue>(
             PendingLoad<TValue>? next;
             lock (lane)
             {
-                var isOvertaken = lane.IsClosed && Find(id, hash, load.Owner) is not null;
-                Keep(id, hash, load, loaded, isOvertaken ? null : began);
+                load.IsForLate = loaded.Lease is { } lease
+                    ? lease.IsAlive(time.GetTimestamp()) && load.Mark == fence.Read(hash)
+                    : !loaded.IsUnlent;
+                // An overdue load must not replace the value of a later one.
+                if (!lane.IsClosed || Find(id, hash, load.Owner) is null)
+                    Keep(id, hash, load, loaded, began);
                 lane.Since = time.GetTimestamp();
                 next = lane.Next;
                 (lane.Running, lane.Next) = (next, null);
@@ -175,17 +179,13 @@ internal sealed class ReadCache<TId, TValue>(
         }
     }
 
-    /// <summary>The time at which the load began is null if a later one has stored its value.</summary>
-    private void Keep(TId id, ulong hash, PendingLoad<TValue> load, LoadedValue<TValue> loaded, long? began)
+    private void Keep(TId id, ulong hash, PendingLoad<TValue> load, LoadedValue<TValue> loaded, long began)
     {
-        load.IsForLate = loaded.Lease is { } lease
-            ? lease.IsAlive(time.GetTimestamp()) && load.Mark == fence.Read(hash)
-            : !loaded.IsUnlent;
         if (loaded.Value is not { } value || loaded.TimeToLive <= TimeSpan.Zero || load.Mark.IsWriting
-            || load.Mark != fence.Read(hash) || began is null)
+            || load.Mark != fence.Read(hash))
             return;
         // An owner remembers a copy for so long, from when it was asked.
-        var from = loaded.Lease is null ? time.GetTimestamp() : began.Value;
+        var from = loaded.Lease is null ? time.GetTimestamp() : began;
         var expires = from + (long)(loaded.TimeToLive.TotalSeconds * time.TimestampFrequency);
         var stored = new StoredValue(value, load.Mark, load.Owner, expires, loaded.Lease);
         // Each id has its own frequency, or the variants of one hot key would displace all other values.

@@ -6,6 +6,7 @@ using Divvy.TestKit;
 using Divvy.TestKit.Clusters;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 
 namespace Divvy.Client.Tests.Endpoints;
 
@@ -64,6 +65,23 @@ public sealed class StartTests
         await app.StartAsync();
         using var client = new HttpClient { BaseAddress = new Uri(app.Urls.Single()) };
         (await client.PostAsync(path, null)).StatusCode.ShouldBe(HttpStatusCode.InternalServerError);
+    }
+
+    [Theory]
+    [InlineData("/days/{day}", true)]
+    [InlineData("/names/{day}", false)]
+    public async Task Key_ThatHasSeveralSpellings_Start_Warns(string route, bool warns)
+    {
+        using var log = new CollectedLog();
+        var builder = TestApplication.CreateBuilder();
+        builder.Logging.AddProvider(log);
+        builder.Services.AddShardHost<CounterHandler>("counters", options => options.Servers = [new Uri("http://127.0.0.1:1")]);
+        await using var app = builder.Build();
+        app.MapGet(route, warns ? (DateOnly day) => $"{day}" : (Delegate)((string day) => day)).RequireShard("day");
+
+        await app.StartAsync().WaitAsync(Eventually.Patience);
+
+        log.Text.Contains("Two spellings of one value", StringComparison.Ordinal).ShouldBe(warns);
     }
 
     private static async Task StartAsync<THandler>(Action<WebApplication> map)

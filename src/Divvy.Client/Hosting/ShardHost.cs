@@ -205,6 +205,9 @@ public sealed partial class ShardHost : IAsyncDisposable
     /// <inheritdoc cref="RoleDirectory.EventFloor"/>
     internal long EventFloor => directory.EventFloor;
 
+    /// <inheritdoc cref="RoleDirectory.ImportPhase"/>
+    internal int ImportPhase => directory.ImportPhase;
+
     /// <inheritdoc cref="RoleDirectory.Pause"/>
     internal Rpc.Sharding.Pause? Pause => directory.Pause;
 

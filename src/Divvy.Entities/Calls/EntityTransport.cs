@@ -68,6 +68,10 @@ internal sealed class EntityTransport : IReplyPolicy, IDisposable
 
     public OlderInstances OlderInstances { get; }
 
+    /// <summary>Changes when an import begins or ends. A process that hosts no entities does not learn of that.
+    /// </summary>
+    public Func<int> ImportPhase { get; set; } = static () => 0;
+
     /// <summary>False: an owner of an earlier release could reject the fields that it does not know.</summary>
     public bool MayUseKeyReceiptFields => Shapes.Hosted is not null || !OlderInstances.MayLackKeyReceipts;
 
@@ -141,6 +145,7 @@ internal sealed class EntityTransport : IReplyPolicy, IDisposable
     public async ValueTask<EntityReply> ReadAsync(OutgoingCall call, bool mayWrite, CancellationToken cancellation)
     {
         var request = new EntityRequest { Type = call.Type, Call = call.Call, Era = call.Era };
+        request.ImportPhase = call.ImportPhase;
         var reply = await ReadAsync(call, request, cancellation).ConfigureAwait(false);
         if (!mayWrite || reply.Outcome != Outcome.NeedsSlot)
             return reply;
@@ -169,6 +174,7 @@ internal sealed class EntityTransport : IReplyPolicy, IDisposable
     public async ValueTask<EntityReply> WriteAsync(OutgoingCall call, bool isResent, CancellationToken cancellation)
     {
         var request = new EntityRequest { Type = call.Type, Call = call.Call, IsRetry = isResent, Era = call.Era };
+        request.ImportPhase = call.ImportPhase;
         CallSlots.Taken? slot = null;
         if (call.Call.Page is "")
         {
@@ -198,6 +204,10 @@ internal sealed class EntityTransport : IReplyPolicy, IDisposable
         RecordedRun.Leave();
         request.Protocol = EntityRequest.CurrentProtocol;
         request.Shapes = Shapes.Revision;
+        if (request.Era != 0)
+            request.ImportPhase ??= ImportPhase();
+        if (IsOvertaken(request))
+            return new(EntityReply.OfImport()) { MayHaveRun = request.IsRetry };
         try
         {
             var reply = await caller.CallAsync<EntityRequest, EntityReply>(key, request, cancellation)
@@ -225,7 +235,7 @@ internal sealed class EntityTransport : IReplyPolicy, IDisposable
             return null;
         if (!received.HasNotBegun)
             sent.NoteRetry();
-        return received.Error;
+        return IsOvertaken(sent) ? null : received.Error;
     }
 
     /// <summary>Asks each owner for its protocol, once in the life of this process, so that
@@ -367,9 +377,13 @@ internal sealed class EntityTransport : IReplyPolicy, IDisposable
     private static bool IsPaused(EntityRequest request, EntityReply reply, TimeSpan elapsed) =>
         reply.AwaitsResume && !request.IsRetry && elapsed >= resumeWithin;
 
+    private bool IsOvertaken(EntityRequest request) => request.ImportPhase is { } phase && phase != ImportPhase();
+
     /// <summary>The failure of a request whose last reply has no outcome.</summary>
     private EntityReply GiveUp(EntityRequest request, EntityReply last)
     {
+        if (IsOvertaken(request))
+            return new(EntityReply.OfImport()) { MayHaveRun = request.IsRetry };
         var hasNotBegun = last.AwaitsResume && !request.IsRetry;
         var error = hasNotBegun ? last.Error : $"No result within {options.CallTimeout.TotalSeconds} s. {last.Error}";
         return new(EntityReply.Failed(Outcome.Unavailable, error)) { Protocol = EntityRequest.CurrentProtocol };

@@ -37,6 +37,9 @@ internal readonly record struct OutgoingCall(
     /// <summary>The database's era to which the caller belongs; 0: none.</summary>
     public long Era { get; private init; }
 
+    /// <inheritdoc cref="EntityRequest.ImportPhase"/>
+    public int? ImportPhase { get; private init; }
+
     /// <summary>Its number among its run's calls of the same method of the same entity.</summary>
     public int Ordinal { get; init; }
 
@@ -60,12 +63,13 @@ internal readonly record struct OutgoingCall(
 
     /// <summary>Binds it to its caller's era, unless it leaves the namespace, which can have another database.
     /// </summary>
-    public OutgoingCall InEra(EntityTransport home, long era)
+    public OutgoingCall InEra(EntityTransport home, long era, int importPhase)
     {
         if (Transport != home)
             return this;
         Request?.Era = era;
-        return this with { Era = era };
+        Request?.ImportPhase = importPhase;
+        return this with { Era = era, ImportPhase = importPhase };
     }
 
     /// <summary>Sends it as a part of the turn or the HTTP request that the current code runs for, if there is one.

@@ -212,6 +212,7 @@ public static class EntityServiceCollectionExtensions
             Log = LoggerOf(provider),
             MaxRecordBytes = RecordBudget.LimitOf(options, shards.Options, shards.Client.IsDatabase, heapBytes),
         };
+        context.Transport.ImportPhase = () => host.ImportPhase;
         // A mistake in a job stops the application.
         foreach (var job in context.Jobs)
             job.Describe(context.Serializer);

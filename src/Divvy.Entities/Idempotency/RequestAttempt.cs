@@ -15,6 +15,7 @@ internal sealed class RequestAttempt : JournaledCalls, IDisposable
 {
     private readonly EntityTransport home;
     private readonly RequestName name;
+    private readonly int importPhase;
     private readonly List<(Intent Intent, CallSlots Pool, CallSlots.Taken Slot)> slots = [];
     private readonly CancellationTokenSource superseded = new();
 
@@ -36,6 +37,7 @@ internal sealed class RequestAttempt : JournaledCalls, IDisposable
         this.home = home;
         this.name = name;
         this.record = record;
+        importPhase = home.ImportPhase();
         Id = id;
         Superseded = superseded.Token;
         if (record is not null)
@@ -84,7 +86,7 @@ internal sealed class RequestAttempt : JournaledCalls, IDisposable
     /// <summary>Makes a call of the handler.</summary>
     public ValueTask<EntityReply> CallForHandlerAsync(OutgoingCall call, CancellationToken cancellation)
     {
-        call = call.InEra(home, record?.Era ?? 0);
+        call = call.InEra(home, record?.Era ?? 0, importPhase);
         if (call.IsReadOnly)
             return CallAsync(call, cancellation);
         waits?.NoteChange();

@@ -59,6 +59,15 @@ internal sealed partial class EntityReply : IProtocolMessage
         HasEraEnded = true,
     };
 
+    /// <summary>Ends a request that may rest on values that an import has replaced.</summary>
+    public static EntityReply OfImport() => new()
+    {
+        Outcome = Outcome.Unavailable,
+        Error = "An operator has imported values during the request.",
+        HasEraEnded = true,
+        Protocol = EntityRequest.CurrentProtocol,
+    };
+
     /// <summary>The outcome of stored work that is in quarantine.</summary>
     public static EntityReply Of(QuarantineException quarantine) =>
         new(Failed(Outcome.MethodFailed, quarantine.Message))

@@ -33,6 +33,10 @@ internal sealed partial class EntityRequest : IProtocolMessage, ICheckpointHolde
     /// a request that earlier releases accept from any caller.</summary>
     public const string ShapesType = "~shapes";
 
+    /// <summary>The <see cref="EntityTransport.ImportPhase"/> in which its cause began. It is not sent. Null: it rests
+    /// on no stored value.</summary>
+    public int? ImportPhase { get; set; }
+
     public void NoteRetry()
     {
         lock (this)

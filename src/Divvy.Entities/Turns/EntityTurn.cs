@@ -17,6 +17,7 @@ public sealed class EntityTurn
     private static readonly AsyncLocal<EntityTurn?> ambient = new();
 
     private TurnCancellation? cancellation;
+    private readonly int importPhase;
     private TurnCalls? calls;
     private object? callsGate;
     private TurnChanges? changes;
@@ -39,6 +40,7 @@ public sealed class EntityTurn
         Source = source;
         Caller = caller;
         Thread = new(shard.Time);
+        importPhase = context.Transport.ImportPhase();
     }
 
     /// <summary>Cancelled when the turn times out, the shard is lost, or the application cancels its call before
@@ -51,6 +53,9 @@ public sealed class EntityTurn
     internal EntityContext Context { get; }
 
     internal OpenShard Shard { get; }
+
+    /// <summary>Whether an import may have taken back its cause since it has arrived.</summary>
+    internal bool IsOvertakenByImport => importPhase != Context.Transport.ImportPhase();
 
     internal TimeReadings Times => LazyInitializer.EnsureInitialized(ref times, static () => new());
 
@@ -359,7 +364,7 @@ public sealed class EntityTurn
             return await call.SendAfterRunAsync($"{this}", cancellationToken).ConfigureAwait(false);
         // A caller that has cancelled while a call was in flight can call the turn off if that has changed nothing.
         cancellation?.CancelIfCalledOff();
-        call = call.InEra(Context.Transport, Shard.Era);
+        call = call.InEra(Context.Transport, Shard.Era, importPhase);
         if (call.Operation is null)
         {
             if (!MayWrite && !call.IsReadOnly)

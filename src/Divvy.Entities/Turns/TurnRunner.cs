@@ -283,6 +283,8 @@ internal sealed class TurnRunner(EntityContext context, OpenShard shard)
             transaction.IsOfOperator = turn.IsOfOperator;
             turn.Source.ThrowIfDropped(turn, transaction);
             BegunMark.ThrowIfRemoved(turn, transaction);
+            if (turn.IsOvertakenByImport)
+                throw new ShardStoreException(ShardStoreFailure.Unavailable, "An operator has imported values.");
             var current = turn.IsOfFormerIncarnation ? null : transaction.Find(new(turn.Key, turn.Type));
             if (HasFailed(turn.Dependency) || !Resident.AreEqual(current?.Bytes, stored?.Bytes))
             {

@@ -164,6 +164,7 @@ internal sealed class SessionOutbox(SessionRef session, Registered registered)
                 Id = holds.Max(hold => hold.Id),
                 Writes = holds.Exists(hold => hold.Writes),
                 WritesAwaitResume = holds.Exists(hold => hold is { Writes: true, UntilMs: null }),
+                IsOfImport = holds.Exists(hold => hold.Import is not null),
             }
             : null;
 

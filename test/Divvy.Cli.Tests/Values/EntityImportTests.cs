@@ -11,6 +11,7 @@ namespace Divvy.Cli.Tests.Values;
 [Trait("Category", "Slow")]
 public sealed class EntityImportTests : IAsyncLifetime
 {
+    private readonly Delay delay = new();
     private ValueCluster cluster = null!;
     private EntityClient entities = null!;
 
@@ -19,7 +20,7 @@ public sealed class EntityImportTests : IAsyncLifetime
     public async Task InitializeAsync()
     {
         cluster = await ValueCluster.StartAsync("--shards 2 --session-ttl 10s");
-        cluster.ConfigureServices = services => services.AddEntity<Saver>().AddEntity<Shelf>();
+        cluster.ConfigureServices = services => services.AddSingleton(delay).AddEntity<Saver>().AddEntity<Shelf>();
         entities = (await cluster.AddInstanceAsync("a")).Services.GetRequiredService<EntityClient>();
         await Saver("ann").AddAsync(100);
         await Saver("bob").AddAsync(100);
@@ -170,6 +171,35 @@ public sealed class EntityImportTests : IAsyncLifetime
         (await cluster.RunAsync("ns resume default")).ShouldBe("Resumed.");
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task Import_WhileATransferIsAtItsReceiver_UndoesItWhole(bool isCall)
+    {
+        await ExportAsync();
+        await Saver("ann").GiveSlowlyAsync("bob", 30, isCall);
+        await delay.Arrived.Task.Within("the receiver");
+
+        await ImportAsync("--replace");
+        await cluster.RunAsync("ns resume default");
+        await Saver("eve").AddAsync(1);
+        delay.Ended.SetResult();
+
+        await Saver("ann").GiveAsync("bob", 1);
+        await HasAsync("bob", 101);
+        (await Saver("ann").ShowAsync()).ShouldBe(99);
+    }
+
+    [Fact]
+    public async Task Pause_OfAnImport_BesideARunningOneOfAnotherFile_IsRejected()
+    {
+        using var http = new HttpClient { BaseAddress = cluster.Address, DefaultRequestHeaders = { Authorization = new("Bearer", "admin") } };
+        var pause = new { writes = true, forMs = 60_000 };
+        using var first = await http.PostAsJsonAsync("api/v1/namespaces/default/pause?import=a.jsonl", pause);
+
+        using var second = await http.PostAsJsonAsync("api/v1/namespaces/default/pause?import=b.jsonl", pause);
+
+        (await second.Content.ReadAsStringAsync()).ShouldContain("the import of a.jsonl into default is running");
+    }
+
     [Fact]
     public async Task Import_WithBothFlags_IsRejected() =>
         (await ImportAsync("--replace --keep-others", ExitCode.Usage)).ShouldContain("excludes");
@@ -209,9 +239,35 @@ public sealed class EntityImportTests : IAsyncLifetime
         cluster.RunAsync(["values", "import", Export, .. flags.Split(' ', StringSplitOptions.RemoveEmptyEntries)], expected);
 }
 
-public sealed class Saver : Entity<int, int>
+/// <summary>Holds up the turns that wait for it.</summary>
+public sealed class Delay
+{
+    public TaskCompletionSource Arrived { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public TaskCompletionSource Ended { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+}
+
+public sealed class Saver(EntityClient entities, Delay delay) : Entity<int, int>
 {
     public void Add(int amount) => State += amount;
+
+    public void GiveSlowly(string to, int amount, bool isCall)
+    {
+        State -= amount;
+        if (isCall)
+            Send<Saver>(Key).Forward(to, amount);
+        else
+            Send<Saver>(to).AddSlowly(amount);
+    }
+
+    public Task Forward(string to, int amount) => entities.Get<Saver>(to).AddSlowlyAsync(amount);
+
+    public async Task AddSlowly(int amount)
+    {
+        delay.Arrived.TrySetResult();
+        await delay.Ended.Task;
+        State += amount;
+    }
 
     public void Give(string to, int amount)
     {

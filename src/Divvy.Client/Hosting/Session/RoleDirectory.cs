@@ -19,6 +19,7 @@ internal sealed class RoleDirectory
     private readonly Dictionary<ShardId, RoleAssignment> roles = [];
     private RoutingTable? table = RoutingTable.Empty;
     private volatile Pause? pause;
+    private int importPhase;
     private long pauseHeardAt;
     private volatile bool isListed;
     private volatile bool isExclusive = true;
@@ -62,10 +63,16 @@ internal sealed class RoleDirectory
         get => pause;
         set
         {
+            if ((pause is { IsOfImport: true }) != (value is { IsOfImport: true }))
+                Interlocked.Increment(ref importPhase);
             pause = value;
             Volatile.Write(ref pauseHeardAt, time.GetTimestamp());
         }
     }
+
+    /// <summary>Changes when the pause of an import begins, and when it ends. Work of another phase may rest on values
+    /// that the import has replaced (D10 in docs/design/history.md).</summary>
+    public int ImportPhase => Volatile.Read(ref importPhase);
 
     /// <summary>Whether a server has confirmed a pause in the last second. Otherwise it may have ended since.</summary>
     public bool IsPauseFresh => time.GetElapsedTime(Volatile.Read(ref pauseHeardAt)) < freshFor && pause is not null;

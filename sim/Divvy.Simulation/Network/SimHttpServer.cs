@@ -24,6 +24,7 @@ internal sealed class SimHttpServer(RequestDelegate pipeline)
         try
         {
             await pipeline(context).ConfigureAwait(false);
+            await head.StartAsync().ConfigureAwait(false);
             await context.Response.CompleteAsync().ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (gone.IsCancellationRequested)

@@ -62,6 +62,15 @@ public sealed class SimulatorTests : IDisposable
     }
 
     [Fact]
+    public async Task Run_WithGateways_ServesReadsFromTheirCaches()
+    {
+        var (exitCode, output) = await SimulatorProcess.RunAsync(patience, "run", "--seed", "2", "--workload", "distributor");
+
+        exitCode.ShouldBe(0, output);
+        output.ShouldContain("reads from a gateway's memory");
+    }
+
+    [Fact]
     public async Task Run_FortyNodes_FormOneClusterInWhichMemberlessNodesWrite()
     {
         var (exitCode, output) = await SimulatorProcess.RunAsync(

@@ -135,6 +135,12 @@ internal static partial class Allowances
     public static bool MayLackRoomForHandler(this Evidence evidence, Work work, Run attempt) =>
         attempt.Role == Role.Timer && work.Instruction.Has(Op.OnFailure) && MayFindTheOutboxFull(evidence, attempt);
 
+    /// <summary>E6 and E32: without that room, the attempt stores no doubt either, so the next one gets the same failure.</summary>
+    public static bool MayNotHaveStoredLastAttempt(this Evidence evidence, Run attempt) =>
+        evidence.Work.GetValueOrDefault(attempt.Job.Work) is { } work
+        && work.MayHaveFailed(work.Attempts.Where(run => run.Cause == attempt.Cause && run.Id <= attempt.Id))
+        && evidence.MayLackRoomForHandler(work, attempt);
+
     /// <summary>E27: a quarantine parks work at once, and keeps it from running. The simulator says where it has accepted one.</summary>
     public static bool MayFollowFromQuarantine(Finding finding) =>
         finding.Problem is "work is parked before its last attempt" or "work that has a failure handler is parked" or "work does not run"

@@ -376,8 +376,9 @@ internal static partial class Allowances
         call.Op.IsCall() && evidence.Find(call.Result) is { IsCommitted: false } callee && evidence.History.MayBeLost(callee);
 
     /// <summary>docs/design/entities.md, Journals: a reply that a fault or a move has kept from being stored is asked for again, which can fail.
-    /// E24 and E20: a run records no reply after its timeout, so the callee has the only copy, which its deletion removes.</summary>
+    /// E24 and E20: a run records no reply after its timeout, so the callee has the only copy. It can be too busy to give that, and
+    /// its deletion removes it.</summary>
     public static bool MayLackRecordedReply(this History history, Run earlier, Run later, Observation repeat) =>
-        (repeat.MayHaveRun && !history.IsCalm(earlier.Began, later.Ended))
+        (repeat.MayHaveRun && (!history.IsCalm(earlier.Began, later.Ended) || earlier.Ended - earlier.Began > TurnTimeout))
         || (earlier.Ended - earlier.Began > TurnTimeout && repeat.Result.EndsWith("removed when the entity was deleted.", StringComparison.Ordinal));
 }

@@ -38,7 +38,7 @@ internal sealed partial class ReplayRules(Evidence evidence)
             return;
         var failed = same.Where(run => run.Id <= earlier.Id && ThrowerOf(run.Error) == thrower);
         if (failed.Any(Allowances.MayHaveMadeFailureFinal) || history.MayNotHaveStoredItsEnd(earlier)
-            || history.WasTakenOverAtItsEnd(earlier, later))
+            || history.WasTakenOverAtItsEnd(earlier, later) || evidence.MayNotHaveStoredLastAttempt(earlier))
             return;
         // A callee that has run again and has thrown the same is checked by itself.
         var callees = later.Observations.SelectMany(seen => evidence.Causes[seen.Path]);

@@ -379,6 +379,7 @@ internal static partial class Allowances
     /// E24 and E20: a run records no reply after its timeout, so the callee has the only copy. It can be too busy to give that, and
     /// its deletion removes it.</summary>
     public static bool MayLackRecordedReply(this History history, Run earlier, Run later, Observation repeat) =>
-        (repeat.MayHaveRun && (!history.IsCalm(earlier.Began, later.Ended) || earlier.Ended - earlier.Began > TurnTimeout))
+        (repeat.MayHaveRun && !history.IsCalm(earlier.Began, later.Ended))
+        || (earlier.Ended - earlier.Began > TurnTimeout && repeat is { MayHaveRun: true, Failure: "Overloaded" })
         || (earlier.Ended - earlier.Began > TurnTimeout && repeat.Result.EndsWith("removed when the entity was deleted.", StringComparison.Ordinal));
 }
